@@ -45,13 +45,14 @@ void upkeep_sync_configuration(struct instance *in, bool is_urgent)
 
 void upkeep_clear_notices(struct instance *in)
 {
-    static const enum topic topics[] = {TOPIC_STRANGER, TOPIC_CONFIGURATION, TOPIC_ADVICE,
+    static const enum topic topics[] = {TOPIC_STRANGER, TOPIC_CONFIGURATION, TOPIC_LOST_SLOT,
                                         TOPIC_CAPTURE,  TOPIC_RETENTION,     TOPIC_RESTART,
                                         TOPIC_SOCKETS};
 
     in->report.restart = in->report.offers_slots = in->report.is_closed = 0;
     for (size_t i = 0; i < COUNT(topics); i++)
         notice_warn(topics[i], NULL);
+    advice_clear();
     last_ms = 0;
     reachability_reset();
     archive_pause(in);

@@ -182,7 +182,7 @@ def test_a_setting_that_prevents_the_start_is_given_up(db):
 def test_unsafe_commits_and_unused_slots_are_named(db):
     primary = db.whole()[0]
     db.sql("ALTER DATABASE template1 SET synchronous_commit = off")
-    db.says(primary, "synchronous_commit=off, so a failover can lose commits")
+    db.says(primary, "the database template1 has synchronous_commit=off")
     db.sql("ALTER DATABASE template1 RESET ALL")
     db.sql("SELECT pg_create_physical_replication_slot('patroni', true)")
     db.says(primary, "nobody uses the replication slots patroni")

@@ -1,4 +1,4 @@
-/* Warns of settings and objects of a running server that endanger it later. Blocks for a second. */
+/* Warns of settings and objects of a running server that endanger it later. Blocks for seconds. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_ADVICE_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_ADVICE_H
 
@@ -7,5 +7,7 @@
 /* Update the notices, and `in->report.restart`. Returns an error that the server has found in
  * postgresql.auto.conf, or NULL. */
 const char *advice_update(struct instance *in);
+/* Drop the warnings, for a server that has stopped. */
+void advice_clear(void);
 
 #endif

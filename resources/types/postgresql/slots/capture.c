@@ -43,6 +43,8 @@ enum { PATIENCE_MS = 30000, WITHHELD_MS = 60000, SLOT_NAME_BYTES = 64 };
 static const char status_query[] =
     "SELECT current_setting('wal_level') = 'logical' AS is_logical, "
     "count(*) FILTER (WHERE starts_with(slot_name, '" STREAM_SLOT_PREFIX "')) AS stream_slots, "
+    "string_agg(slot_name || ' (' || invalidation_reason || ')', ', ') FILTER (WHERE "
+    "starts_with(slot_name, '" STREAM_SLOT_PREFIX "') AND NOT active) AS invalid, "
     "string_agg(slot_name, ', ' ORDER BY slot_name) FILTER (WHERE failover AND NOT temporary AND "
     "confirmed_flush_lsn IS NOT NULL AND "
     "invalidation_reason IS NULL AND (synced OR NOT pg_is_in_recovery())) AS ready, "
@@ -224,17 +226,21 @@ static void withhold_overgrown_slot(struct instance *in)
 
 void capture_reconcile(struct instance *in)
 {
+    const struct session *s = NULL;
+
     if (in->database.major < FAILOVER_SLOTS_MAJOR || in->view.count == 0 ||
-        look_at_slots(in) == NULL)
+        (s = look_at_slots(in)) == NULL)
         return;
+    /* No WAL is lost with such a slot, because the slot of retention.h keeps that. */
+    if (sql_text(s, 0, "invalid")[0] != '\0')
+        driver_log("replacing the invalidated slots %s", sql_text(s, 0, "invalid"));
     capture.is_logical &= in->view.keeps_wal;
     if (capture.is_logical)
         withhold_overgrown_slot(in);
     const char *names = capture.is_logical ? slot_names(in, UINT64_MAX) : "";
 
     server_query(in, instance_text(in, SLOTS_QUERY, names, names));
-    const struct session *s = look_at_slots(in);
-
+    s = look_at_slots(in);
     if (s == NULL)
         return;
     in->report.offers_slots =

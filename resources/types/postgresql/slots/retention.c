@@ -1,6 +1,7 @@
 #include "resources/types/postgresql/slots/retention.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -17,7 +18,10 @@
 
 enum {
     EVERY_MS = 5000,
+    IDLE_TIMEOUT_MAJOR = 18,
+    TOUCH_EVERY_MS = 400, /* This is each regular round: the shortest timeout is a second. */
     MIB = 1 << 20,
+    LOSS_SHOWN_MS = 600000,
     SHOWN_BYTES_MIN = 1 << 30,
     NOTE_BYTES_MAX = 900, /* An attribute has room for a little more. */
 };
@@ -30,9 +34,34 @@ static const char status_query[] =
     "(SELECT count(*) FROM pg_ls_dir('pg_wal') f WHERE length(f) = 24) * "
     "pg_size_bytes(current_setting('wal_segment_size')) AS used, "
     "greatest(pg_size_bytes(current_setting('max_slot_wal_keep_size')), 0) AS bound, "
+    "current_setting('max_slot_wal_keep_size') = '-1' AS is_unbounded, "
     "(SELECT " FREE_SLOTS_EXPRESSION " FROM pg_replication_slots) > 0 "
-    "AS has_room, s.wal_status = 'lost' AS is_lost "
+    "AS has_room, s.wal_status = 'lost' AS is_lost, " INVALIDATION_EXPRESSION " AS reason "
     "FROM (SELECT) AS one LEFT JOIN pg_replication_slots s ON slot_name = '" RETENTION_SLOT "'";
+
+/* PostgreSQL 18 invalidates a slot that nobody has acquired for idle_replication_slot_timeout. A
+ * move to where the slot already is counts. A standby refuses one beyond its replay. */
+static const char touch_query[] =
+    "SELECT pg_replication_slot_advance(slot_name, restart_lsn) FROM pg_replication_slots "
+    "WHERE slot_name = '" RETENTION_SLOT "' AND NOT active AND wal_status <> 'lost' AND "
+    "current_setting('idle_replication_slot_timeout') <> '0' AND "
+    "(NOT pg_is_in_recovery() OR restart_lsn <= pg_last_wal_replay_lsn())";
+
+/* The argument is a number of bytes. The server itself invalidates a slot at its own limit. */
+#define LEFT_BEHIND_QUERY                                                                      \
+    "SELECT slot_name, pg_drop_replication_slot(slot_name) FROM pg_replication_slots s WHERE " \
+    "slot_name <> '" RETENTION_SLOT "' AND NOT active AND wal_status <> 'lost' AND "           \
+    "pg_last_wal_replay_lsn() - restart_lsn > %" PRIu64 " AND "                                \
+    "to_jsonb(s)->>'synced' IS DISTINCT FROM 'true' AND pg_is_in_recovery() LIMIT 1"
+
+/* Static state is safe: each driver process serves one PostgreSQL instance. */
+static struct {
+    /* The last slot that was lost, and when. */
+    char loss[DRIVER_TEXT_BYTES];
+    uint64_t loss_ms;
+    uint64_t lost_from; /* Where the own slot was when it lost WAL that is still needed. */
+    uint64_t held;
+} retention;
 
 struct facts {
     uint64_t held;   /* Where the slot is. */
@@ -148,6 +177,47 @@ static void advance_slot(struct instance *in, const struct facts *f, const uint6
                                        target >> 32, target & UINT32_MAX));
 }
 
+static void note_loss(const char *text)
+{
+    driver_log("%s", text);
+    snprintf(retention.loss, sizeof retention.loss, "%s", text);
+    retention.loss_ms = clock_boot_ms();
+    notice_warn(TOPIC_LOST_SLOT, text);
+}
+
+/* The loss is a warning for as long as a copy needs WAL that the former slot has kept. */
+static void report_loss(struct instance *in, const struct facts *f, const uint64_t *needs)
+{
+    uint64_t harmed = 0;
+
+    for (unsigned i = 0; i < in->view.count && retention.lost_from != 0; i++)
+        if (needs[i] >= retention.lost_from && needs[i] < f->held &&
+            in->view.copies[i].report.role < ROLE_STANDBY)
+            harmed |= COPY_BIT(i);
+    if (harmed != 0) {
+        notice_warn(TOPIC_LOST_SLOT,
+                    instance_text(in, "%s. The copies on %s may need a clone: start them soon",
+                                  retention.loss, format_nodes(&in->view, harmed, &in->arena)));
+        return;
+    }
+    retention.lost_from = 0;
+    notice_inform(TOPIC_LOST_SLOT,
+                  elapsed_ms(retention.loss_ms) < LOSS_SHOWN_MS ? retention.loss : NULL);
+}
+
+/* A slot stays on its node when its consumer follows the primary, and nothing moves it then. The
+ * user may have lifted max_slot_wal_keep_size for the sake of the primary. */
+static void drop_slot_left_behind(struct instance *in, uint64_t bound)
+{
+    const struct session *s = server_query(in, instance_text(in, LEFT_BEHIND_QUERY, bound));
+
+    if (s != NULL && PQntuples(s->result) > 0)
+        note_loss(instance_text(in,
+                                "Holdfast has dropped the unused replication slot %s, which would "
+                                "have filled this standby's disk",
+                                sql_text(s, 0, "slot_name")));
+}
+
 /* Return whether the slot holds WAL. If not, see to it that it does next time. */
 static bool ensure_slot(struct instance *in, const struct session *s)
 {
@@ -160,6 +230,14 @@ static bool ensure_slot(struct instance *in, const struct session *s)
                                      "WAL for an absent copy: raise max_replication_slots");
         return false;
     }
+    if (sql_is_true(s, 0, "is_lost")) {
+        note_loss(instance_text(in,
+                                "the server has invalidated the slot " RETENTION_SLOT
+                                " (%s), so Holdfast has made a new one, without the earlier WAL",
+                                sql_text(s, 0, "reason")));
+        if (retention.lost_from == 0)
+            retention.lost_from = MAX(retention.held, 1);
+    }
     server_query(in,
                  instance_text(
                      in, "%sSELECT pg_create_physical_replication_slot('" RETENTION_SLOT "', true)",
@@ -169,16 +247,22 @@ static bool ensure_slot(struct instance *in, const struct session *s)
 
 void retention_reconcile(struct instance *in, const uint64_t *flushed)
 {
-    static uint64_t last_ms;
+    static uint64_t last_ms, touched_ms;
     uint64_t needs[COPIES_MAX + OWED_MAX + 1] = {0};
     const struct session *s = NULL;
 
+    if (in->database.major >= IDLE_TIMEOUT_MAJOR && elapsed_ms(touched_ms) >= TOUCH_EVERY_MS) {
+        touched_ms = clock_boot_ms();
+        server_query(in, touch_query);
+    }
     if (elapsed_ms(last_ms) < EVERY_MS || !in->view.keeps_wal ||
         (s = server_query(in, status_query)) == NULL)
         return;
     last_ms = clock_boot_ms();
     uint64_t position = wal_position_parse(sql_text(s, 0, "position"));
-    uint64_t bound = update_bound(in, sql_number(s, 0, "used"));
+    const uint64_t default_bound = update_bound(in, sql_number(s, 0, "used"));
+    uint64_t bound = default_bound;
+    bool is_lifted = sql_is_true(s, 0, "is_unbounded") || sql_number(s, 0, "bound") > bound;
 
     /* The user may allow other slots more, but this one never takes more than the default. */
     if (sql_number(s, 0, "bound") != 0)
@@ -187,8 +271,13 @@ void retention_reconcile(struct instance *in, const uint64_t *flushed)
                             .redo = wal_position_parse(sql_text(s, 0, "redo")),
                             .oldest = position - MIN(position, bound - bound / 8)};
 
-    if (!ensure_slot(in, s))
+    bool holds_wal = ensure_slot(in, s);
+
+    if (flushed == NULL && is_lifted)
+        drop_slot_left_behind(in, default_bound);
+    if (!holds_wal)
         return;
+    retention.held = f.held;
     /* COMPAT(level 5): an older primary does not update the attribute. */
     bool is_noted = (rules_older_drivers(&in->view) & COPY_BIT(in->view.record.primary)) == 0;
 
@@ -197,5 +286,6 @@ void retention_reconcile(struct instance *in, const uint64_t *flushed)
     if (flushed != NULL)
         publish_needs(in, &f, needs);
     notice_inform(TOPIC_RETENTION, flushed != NULL ? describe_needs(in, &f, needs) : NULL);
+    report_loss(in, &f, needs);
     advance_slot(in, &f, needs, COPIES_MAX + archive_list_needs(in, needs + COPIES_MAX));
 }

@@ -7,7 +7,9 @@
  *
  * Invariant: no slot fills the disk. max_slot_wal_keep_size defaults to half of the space that the
  * WAL could take. Before the slot reaches that, the driver gives up whatever is furthest behind, so
- * that the server does not invalidate the slot for all. */
+ * that the server does not invalidate the slot for all. If the user has lifted that limit, a
+ * standby still drops any unused slot at the default, such as one left from its time as the
+ * primary. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_RETENTION_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_RETENTION_H
 
@@ -16,6 +18,12 @@
 #define RETENTION_SLOT "holdfast"
 /* Over pg_replication_slots: how many more Holdfast may take. Each base backup needs one, too. */
 #define FREE_SLOTS_EXPRESSION "current_setting('max_replication_slots')::int - count(*) - 2"
+/* Over pg_replication_slots AS s: why the slot is invalid. Only version 17 and later record it. */
+#define INVALIDATION_EXPRESSION                                                               \
+    "CASE coalesce(to_jsonb(s)->>'invalidation_reason', nullif(to_jsonb(s)->>'conflicting', " \
+    "'false'), 'wal_removed') WHEN 'wal_removed' THEN 'behind by max_slot_wal_keep_size' "    \
+    "WHEN 'idle_timeout' THEN 'unused for idle_replication_slot_timeout' "                    \
+    "ELSE 'in conflict with the recovery' END"
 
 /* Get how much WAL a slot of Holdfast may keep; 0: unknown. */
 uint64_t retention_bound_bytes(struct instance *in);
