@@ -104,6 +104,11 @@ uint64_t primary_wal_stalled_ms(void)
     return elapsed_ms(primary.flowed_ms);
 }
 
+uint64_t primary_wal_position(void)
+{
+    return primary.flushed;
+}
+
 static int find_standby(struct instance *in, const char *name)
 {
     for (unsigned i = 0; i < in->view.count; i++)

@@ -10,5 +10,7 @@ void primary_start_managing(struct instance *in);
 /* Run one reconcile step for the primary, and update `in->report`. Needs a loaded `in->view`. */
 enum driver_outcome primary_reconcile(struct instance *in);
 uint64_t primary_wal_stalled_ms(void);
+/* Get how far the primary had flushed its WAL at the last reconcile step. */
+uint64_t primary_wal_position(void);
 
 #endif

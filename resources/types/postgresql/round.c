@@ -91,13 +91,26 @@ static struct served_status find_served_status(struct instance *in)
 
     if (!server_is_tracked() || server_is_recovering() || server_hang_ms(in) > SILENCE_SHOWN_MS)
         return (struct served_status){.role = SERVES_NOTHING};
-    if (r->role == ROLE_PRIMARY)
-        return (struct served_status){.role = SERVES_AS_PRIMARY, .timeline = r->timeline};
-    return (struct served_status){.role = is_standby ? SERVES_AS_STANDBY : SERVES_NOTHING,
-                                  .is_synchronous = r->synchronous != 0 && r->role == ROLE_STANDBY,
-                                  .streams = r->role == ROLE_STANDBY,
-                                  .timeline = r->timeline,
-                                  .lag_bytes = standby_lag_bytes(in)};
+    struct served_status s = {.role = is_standby ? SERVES_AS_STANDBY : SERVES_NOTHING,
+                              .needs_restart = r->restart != 0,
+                              .system = r->system,
+                              .timeline = r->timeline};
+    const struct standbys *awaited = &in->view.record.standbys;
+
+    if (r->role == ROLE_PRIMARY) {
+        s.role = SERVES_AS_PRIMARY;
+        s.position = primary_wal_position();
+        return s;
+    }
+    s.streams = r->role == ROLE_STANDBY;
+    s.is_synchronous = r->synchronous != 0 && s.streams;
+    s.is_required = awaited->quorum >= (uint64_t)__builtin_popcountll(awaited->members);
+    s.is_paused = standby_replay_is_paused();
+    s.position = standby_wal_position();
+    s.replayed = standby_replayed_position();
+    s.lag_bytes = standby_lag_bytes(in);
+    s.lag_bytes_max = instance_get_numeric_property(in, "MaxLag");
+    return s;
 }
 
 static enum driver_outcome reconcile_role(struct instance *in, const struct copy *source)

@@ -86,6 +86,16 @@ uint64_t standby_wal_position(void)
     return standby.facts.position;
 }
 
+uint64_t standby_replayed_position(void)
+{
+    return standby.facts.replayed;
+}
+
+bool standby_replay_is_paused(void)
+{
+    return standby.facts.is_paused;
+}
+
 uint64_t standby_lag_bytes(struct instance *in)
 {
     const struct facts *f = &standby.facts;

@@ -14,8 +14,13 @@ enum served_role {
 struct served_status {
     enum served_role role;
     bool is_synchronous; /* Commits may wait for this standby. */
-    bool streams;
-    uint64_t timeline, lag_bytes;
+    bool is_required;    /* Each commit waits for it, because the quorum needs all its members. */
+    bool streams, is_paused, needs_restart;
+    uint64_t system, timeline;
+    uint64_t position;      /* How far a primary has flushed, or a standby has received, its WAL. */
+    uint64_t replayed;      /* How far a standby has replayed it. */
+    uint64_t lag_bytes;     /* By how much the replay is behind the primary. */
+    uint64_t lag_bytes_max; /* The limit of /readiness, unless the request has one. */
 };
 
 /* Get the whole response to a request that begins with `request_line`, which is untrusted. */

@@ -26,8 +26,10 @@ enum {
     BACKLOG = 128,
 };
 
+/* An answer may mix the members of two successive updates, which does no harm. */
 struct shared_status {
-    _Atomic uint64_t role, is_synchronous, streams, timeline, lag_bytes;
+    _Atomic uint64_t role, system, timeline, position, replayed, lag_bytes, lag_bytes_max;
+    _Atomic bool is_synchronous, is_required, streams, is_paused, needs_restart;
     _Atomic bool is_withdrawn;
 };
 
@@ -53,8 +55,18 @@ static struct served_status read_status(int holds)
 
     if (s->is_withdrawn || holds_lease_expiry_ms(holds) != 0)
         return (struct served_status){.role = SERVES_NOTHING};
-    return (struct served_status){(enum served_role)s->role, s->is_synchronous != 0,
-                                  s->streams != 0, s->timeline, s->lag_bytes};
+    return (struct served_status){.role = (enum served_role)s->role,
+                                  .is_synchronous = s->is_synchronous,
+                                  .is_required = s->is_required,
+                                  .streams = s->streams,
+                                  .is_paused = s->is_paused,
+                                  .needs_restart = s->needs_restart,
+                                  .system = s->system,
+                                  .timeline = s->timeline,
+                                  .position = s->position,
+                                  .replayed = s->replayed,
+                                  .lag_bytes = s->lag_bytes,
+                                  .lag_bytes_max = s->lag_bytes_max};
 }
 
 /* Return whether the connection stays open. It does until the client closes it, since closing it
@@ -220,9 +232,16 @@ static bool share_status(struct served_status status)
         port.shared = memory;
     }
     port.shared->is_synchronous = status.is_synchronous;
+    port.shared->is_required = status.is_required;
     port.shared->streams = status.streams;
+    port.shared->is_paused = status.is_paused;
+    port.shared->needs_restart = status.needs_restart;
+    port.shared->system = status.system;
     port.shared->timeline = status.timeline;
+    port.shared->position = status.position;
+    port.shared->replayed = status.replayed;
     port.shared->lag_bytes = status.lag_bytes;
+    port.shared->lag_bytes_max = status.lag_bytes_max;
     port.shared->role = status.role;
     return true;
 }
