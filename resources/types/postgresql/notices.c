@@ -7,13 +7,13 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "resources/driver/driver.h"
-#include "resources/link/monitor.h"
 #include "resources/schema/quote.h"
 
 enum {
     TURN_MS = 10000,
-    PAGE_BYTES = MONITOR_NOTICE_BYTES_MAX - 60, /* The rest is for the count of the others. */
-    REFERENCE_BYTES = 80,                       /* About this much replaces a quote. */
+    SHOWN_BYTES = 800,             /* The monitor cuts the joined notices off here. */
+    PAGE_BYTES = SHOWN_BYTES - 60, /* The rest is for the count of the others. */
+    REFERENCE_BYTES = 80,          /* About this much replaces a quote. */
     ITEMS_MAX = TOPIC_COUNT + 4 * NOTICE_LIST_MAX,
     FACTS_TOPIC = DRIVER_TOPICS - 1, /* The monitor's other topics get the warnings. */
 };
@@ -74,7 +74,7 @@ static struct page fill_page(const struct items *all, size_t begin, size_t room)
 /* The clock chooses the page, so a text that keeps changing cannot keep the others from view. */
 static struct page choose_page(const struct items *all, uint64_t turn)
 {
-    struct page pages[ITEMS_MAX + 1] = {fill_page(all, 0, MONITOR_NOTICE_BYTES_MAX)};
+    struct page pages[ITEMS_MAX + 1] = {fill_page(all, 0, SHOWN_BYTES)};
     size_t count = 0;
 
     if (pages[0].end == all->count)
