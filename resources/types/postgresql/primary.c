@@ -28,17 +28,21 @@ enum {
 };
 
 /* Returns one row per WAL sender, or one row if there is none. Commits begin to wait only once the
- * checkpointer has read synchronous_standby_names, which it does not while it syncs files. */
+ * checkpointer has read synchronous_standby_names, which it does not while it syncs files. The view
+ * pg_stat_replication reads pg_authid, and a lost standby must be dropped while that is locked. */
 static const char status_query[] =
     "SELECT pg_current_wal_flush_lsn() AS flushed, "
     "current_setting('synchronous_standby_names') AS setting, a.*, r.application_name, "
-    "r.pid AS sender, r.usename = '" REPLICATION_USER "' AS is_own, "
+    "r.pid AS sender, coalesce(r.usesysid = a.own_role, false) AS is_own, "
     "r.state = 'streaming' AS streams, r.flush_lsn, r.sync_priority > 0 AS counts FROM (SELECT "
+    "to_regrole('" REPLICATION_USER "')::oid AS own_role, "
     "bool_or(wait_event = 'SyncRep') AS commits_wait, "
     "bool_or(lower(wait_event) IN ('walwrite', 'walsync', 'walinitwrite', 'walinitsync')) AS "
     "writes, "
     "bool_or(wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay')) AS checkpointer_rests "
-    "FROM pg_stat_get_activity(NULL)) a LEFT JOIN pg_stat_replication r ON r.state <> 'startup'";
+    "FROM pg_stat_get_activity(NULL)) a LEFT JOIN (pg_stat_get_wal_senders() JOIN "
+    "(SELECT pid, usesysid, application_name FROM pg_stat_get_activity(NULL)) s USING (pid)) r ON "
+    "r.state <> 'startup'";
 
 /* pg_rewind needs to call these functions and to request a checkpoint. */
 static const char create_user_query[] =
@@ -64,7 +68,7 @@ struct facts {
 static struct {
     uint64_t streamed_ms[COPIES_MAX]; /* When each standby was last seen to stream. */
     uint64_t answered_ms[COPIES_MAX]; /* When each standby last let its driver log in. */
-    uint64_t managed_ms, stranger_ms;
+    uint64_t managed_ms, stranger_ms, queried_ms;
     uint64_t changed_ms; /* When the synchronous standbys last had to change. */
     bool is_overridden;  /* At the last change, the active setting differed from role.conf. */
     uint64_t admitted_ms, reached_ms;
@@ -109,6 +113,11 @@ uint64_t primary_wal_position(void)
     return primary.flushed;
 }
 
+bool primary_sees_standbys(void)
+{
+    return elapsed_ms(primary.queried_ms) < GRACE_MS;
+}
+
 static int find_standby(struct instance *in, const char *name)
 {
     for (unsigned i = 0; i < in->view.count; i++)
@@ -137,6 +146,7 @@ static bool query_primary_status(struct instance *in, struct facts *ret)
 
     if (s == NULL)
         return false;
+    primary.queried_ms = clock_boot_ms();
     *ret =
         (struct facts){.flushed = wal_position_parse(sql_text(s, 0, "flushed")),
                        .setting = standbys_parse(&in->view, sql_text(s, 0, "setting"), &in->arena),

@@ -12,5 +12,7 @@ enum driver_outcome primary_reconcile(struct instance *in);
 uint64_t primary_wal_stalled_ms(void);
 /* Get how far the primary had flushed its WAL at the last reconcile step. */
 uint64_t primary_wal_position(void);
+/* Return whether the server has lately told which standbys stream. */
+bool primary_sees_standbys(void);
 
 #endif

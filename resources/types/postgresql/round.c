@@ -68,6 +68,13 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
         text = "the server does not answer, or cannot write; it is killed after HangTimeout";
     else if (fitness == FITNESS_DISK_FULL)
         text = instance_text(in, "the disk of %s or of its WAL is full: free some space", in->data);
+    else if (server_lock_advice() != NULL)
+        text = instance_text(in, "a system catalog is locked, so logins or queries wait. %s%s",
+                             server_lock_advice(),
+                             in->report.role == ROLE_PRIMARY && !primary_sees_standbys()
+                                 ? ". Until then Holdfast cannot see the standbys, so commits "
+                                   "would keep waiting for a lost one"
+                                 : "");
     else if (server_is_tracked() && server_last_query_error() != NULL)
         text = instance_text(in, "Holdfast cannot manage the server, which refuses its queries: %s",
                              server_last_query_error());

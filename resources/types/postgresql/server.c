@@ -14,11 +14,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/digest.h"
 #include "base/file.h"
 #include "base/os/pidfd.h"
 #include "base/os/tree.h"
 #include "base/text.h"
 #include "resources/driver/program.h"
+#include "resources/types/postgresql/clients/lock_waits.h"
 #include "resources/types/postgresql/config/access.h"
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/settings.h"
@@ -33,6 +35,10 @@ enum {
     ARCHIVE_S = 5,         /* A shutdown waits this long for each WAL file to be archived. */
     OUTSIDER_MS = 1000,    /* A shutdown waits this long for what no other copy depends on. */
     POLL_MS = 200,
+    LOCK_SHOWN_MS =
+        3000, /* A wait for a lock is reported after this time, and until this long after. */
+    BLOCKED_MAX = 16,
+    QUERY_KEY_BYTES = 48, /* The beginning of a query tells it from others, whatever its values. */
     /* Lines of postmaster.pid. */
     LINE_PID = 1,
     LINE_SOCKET_DIR = 5,
@@ -50,9 +56,18 @@ static struct {
     pid_t receiver; /* The WAL receiver at the last look. */
     uint64_t receiver_since_ms;
     uint64_t furthest_segment; /* The last WAL segment that the startup process has asked for. */
-    bool is_recovering, refuses;
+    bool is_recovering, refuses, has_lock_timeout;
     bool is_untried; /* This driver has started the server, which has not answered yet. */
 } server;
+
+/* The driver's present or last wait for a lock. */
+static struct {
+    uint64_t since_ms, seen_ms, asked_ms, surveyed_ms, prepared_ms;
+    char advice[DRIVER_TEXT_BYTES];
+    bool is_named;                 /* `advice` is the server's own answer, and still holds. */
+    uint64_t blocked[BLOCKED_MAX]; /* The queries that have timed out on that lock. */
+    size_t blocked_count;
+} lock;
 
 /* ------------------------------------------------------------- the process */
 
@@ -79,6 +94,7 @@ static void track_server(pid_t pid, int process)
     server.is_recovering = true;
     server.refuses = false;
     server.furthest_segment = 0;
+    memset(&lock, 0, sizeof lock);
     driver_watch_fd(process);
     driver_report_pid(pid);
 }
@@ -377,6 +393,96 @@ static bool server_is_making_progress(struct instance *in, const char *what)
     return ms_without_activity(in) < instance_get_numeric_property(in, "HangTimeout");
 }
 
+/* ------------------------------------------------------------------- locks */
+
+static void note_lock_wait(void)
+{
+    if (elapsed_ms(lock.seen_ms) > LOCK_SHOWN_MS)
+        lock.since_ms = clock_boot_ms();
+    lock.seen_ms = clock_boot_ms();
+}
+
+static void ask_for_blocker(struct instance *in)
+{
+    bool can_ask = sql_is_idle(&server.session);
+
+    if (can_ask && elapsed_ms(lock.asked_ms) < POLL_MS)
+        return;
+    const char *advice = can_ask ? lock_waits_ask(in, &server.session) : NULL;
+
+    if (advice == NULL || strcmp(advice, lock.advice) != 0)
+        lock.blocked_count = 0;
+    if (advice != NULL)
+        snprintf(lock.advice, sizeof lock.advice, "%s", advice);
+    lock.is_named = advice != NULL;
+    lock.asked_ms = clock_boot_ms();
+}
+
+static uint64_t query_key(const char *query)
+{
+    return digest_bytes(query, strnlen(query, QUERY_KEY_BYTES));
+}
+
+static bool is_listed_as_blocked(const char *query)
+{
+    for (size_t i = 0; i < lock.blocked_count; i++)
+        if (lock.blocked[i] == query_key(query))
+            return true;
+    return false;
+}
+
+/* Such a query is not repeated while the lock lasts: it would delay the others, and fill the log.
+ */
+static bool query_is_still_blocked(struct instance *in, const char *query)
+{
+    if (is_listed_as_blocked(query))
+        ask_for_blocker(in);
+    if (!is_listed_as_blocked(query))
+        return false;
+    note_lock_wait();
+    server.alive_ms = MAX(server.alive_ms, server.session.answered_ms);
+    return true;
+}
+
+static void note_blocked_query(struct instance *in, const char *query)
+{
+    note_lock_wait();
+    ask_for_blocker(in);
+    if (!lock.is_named)
+        snprintf(lock.advice, sizeof lock.advice, "%s",
+                 lock_waits_survey(in, server.pid, access_superuser(in)).advice);
+    else if (lock.blocked_count < BLOCKED_MAX)
+        lock.blocked[lock.blocked_count++] = query_key(query);
+}
+
+/* A login has no lock_timeout yet, so only its process shows why it takes long. The lock's holder
+ * may hang on the disk, so the server counts as alive only until one of its processes got stuck. */
+static void excuse_blocked_login(struct instance *in)
+{
+    if (elapsed_ms(lock.surveyed_ms) < QUERY_MS)
+        return;
+    const struct process_survey survey = lock_waits_survey(in, server.pid, access_superuser(in));
+    uint64_t alive_ms = clock_boot_ms() - survey.stuck_ms;
+
+    lock.surveyed_ms = clock_boot_ms();
+    if (!survey.login_waits)
+        return;
+    server.alive_ms = MAX(server.alive_ms, alive_ms);
+    server.probed_ms = MAX(server.probed_ms + PROBE_EVERY_MS, alive_ms) - PROBE_EVERY_MS;
+    note_lock_wait();
+    ask_for_blocker(in);
+    if (!lock.is_named)
+        snprintf(lock.advice, sizeof lock.advice, "%s", survey.advice);
+}
+
+const char *server_lock_advice(void)
+{
+    return server.pid != 0 && elapsed_ms(lock.seen_ms) <= LOCK_SHOWN_MS &&
+                   lock.seen_ms - lock.since_ms >= LOCK_SHOWN_MS
+               ? lock.advice
+               : NULL;
+}
+
 /* ----------------------------------------------------------------- queries */
 
 const char *server_session_conninfo(struct instance *in, const char *host, uint32_t port,
@@ -389,7 +495,7 @@ const char *server_session_conninfo(struct instance *in, const char *host, uint3
                          "-c statement_timeout=0 -c idle_session_timeout=0 -c log_statement=none "
                          "-c log_min_duration_statement=-1 -c jit=off -c synchronous_commit=local "
                          "-c session_preload_libraries= -c local_preload_libraries= "
-                         "-c default_transaction_read_only=off "
+                         "-c default_transaction_read_only=off -c lock_timeout=0 "
                          "-c default_transaction_isolation=read\\\\ committed'",
                          conninfo_quote(in, host), port, conninfo_quote(in, role), database);
 }
@@ -418,20 +524,40 @@ static bool server_is_closed(struct instance *in)
     return text_starts_with(status, "starting") || text_starts_with(status, "standby");
 }
 
+/* As an option of the login, the timeout would make some locks look like a refusal. */
+static enum sql_outcome run_with_lock_timeout(const char *target, const char *query)
+{
+    if (server.session.conn == NULL || !server.has_lock_timeout) {
+        enum sql_outcome outcome =
+            sql_run(&server.session, target, "SET lock_timeout = '500ms'", QUERY_MS);
+
+        server.has_lock_timeout = outcome == SQL_DONE;
+        if (!server.has_lock_timeout)
+            return outcome;
+    }
+    return sql_run(&server.session, target, query, QUERY_MS);
+}
+
 struct session *server_query(struct instance *in, const char *query)
 {
+    if (query_is_still_blocked(in, query))
+        return NULL;
     const char *target = server.session.conn != NULL ? "" : local_conninfo(in);
 
     if (target == NULL || (target[0] != '\0' && server_is_closed(in)))
         return NULL;
-    enum sql_outcome outcome = sql_run(&server.session, target, query, QUERY_MS);
+    enum sql_outcome outcome = run_with_lock_timeout(target, query);
     PGPing ping =
         outcome == SQL_UNREACHED && target[0] != '\0' ? PQping(target) : PQPING_NO_ATTEMPT;
 
     server.is_recovering = ping == PQPING_REJECT;
-    server.refuses = outcome == SQL_FAILED || ping == PQPING_OK;
+    bool is_blocked = outcome == SQL_FAILED && sql_has_met_lock(&server.session);
+
+    server.refuses = (outcome == SQL_FAILED && !is_blocked) || ping == PQPING_OK;
     server.alive_ms =
         server.refuses ? clock_boot_ms() : MAX(server.alive_ms, server.session.answered_ms);
+    if (is_blocked)
+        note_blocked_query(in, query);
     if (outcome != SQL_DONE)
         return NULL;
     if (server.is_untried)
@@ -450,21 +576,37 @@ bool server_is_recovering(void)
     return server.is_recovering;
 }
 
-uint64_t server_unresponsive_ms(struct instance *in)
+/* Try a new login from time to time. Returns false while that gets no response. */
+static bool probe_is_answered(struct instance *in)
 {
-    uint64_t unprobed_ms = elapsed_ms(server.probed_ms);
-
-    if (unprobed_ms < PROBE_EVERY_MS)
-        return ms_without_activity(in);
+    if (elapsed_ms(server.probed_ms) < PROBE_EVERY_MS)
+        return true;
     const char *target = server.is_recovering ? NULL : local_conninfo(in);
 
     /* Any response to the connection attempt proves the postmaster alive, even a refusal. */
     if (target != NULL && sql_run(&server.probe, target, "", POLL_MS) == SQL_SILENT &&
         server.probe.polling != PGRES_POLLING_OK)
-        return MAX(unprobed_ms - PROBE_EVERY_MS, ms_without_activity(in));
+        return false;
     sql_close(&server.probe);
     server.probed_ms = clock_boot_ms();
-    return ms_without_activity(in);
+    return true;
+}
+
+uint64_t server_unresponsive_ms(struct instance *in)
+{
+    bool is_answered = probe_is_answered(in);
+
+    if (!is_answered ||
+        (server.session.conn != NULL && server.session.polling != PGRES_POLLING_OK)) {
+        excuse_blocked_login(in);
+    } else if (sql_is_idle(&server.session) && elapsed_ms(lock.prepared_ms) >= PROBE_EVERY_MS) {
+        lock_waits_prepare(&server.session);
+        lock.prepared_ms = clock_boot_ms();
+    }
+    uint64_t unprobed_ms = is_answered ? 0 : elapsed_ms(server.probed_ms + PROBE_EVERY_MS);
+    uint64_t inactive_ms = ms_without_activity(in);
+
+    return MAX(unprobed_ms, inactive_ms);
 }
 
 void server_request_checkpoint(struct instance *in)

@@ -43,7 +43,8 @@ bool server_stop(struct instance *in, enum shutdown_mode mode, bool has_successo
 /* Get the connection string of the driver's kind of session. */
 const char *server_session_conninfo(struct instance *in, const char *host, uint32_t port,
                                     const char *role, const char *database);
-/* Run a query as the superuser, for up to 1 s. Returns the session with its result, or NULL. */
+/* Run a query as the superuser, for up to 1 s. Returns the session with its result, or NULL. A
+ * query that must work while a catalog is locked may read only functions, and must be run often. */
 struct session *server_query(struct instance *in, const char *query);
 /* Run a CHECKPOINT, and wait for as long as it makes progress. */
 void server_checkpoint(struct instance *in);
@@ -52,8 +53,12 @@ void server_request_checkpoint(struct instance *in);
 /* Get the error with which an otherwise healthy server refused the last query, or NULL. */
 const char *server_last_query_error(void);
 /* Get for how long the server has neither answered, nor made progress with a recovery or a
- * checkpoint. It must answer on new connections, too. */
+ * checkpoint. It must answer on new connections, too. A wait for a lock counts as an answer, unless
+ * a process of the server is stuck meanwhile. The result of the last query is lost. */
 uint64_t server_unresponsive_ms(struct instance *in);
+/* Get who has kept the driver's queries or logins waiting for a lock for some seconds, and what to
+ * do, in sentences for a notice; NULL if they do not wait. */
+const char *server_lock_advice(void);
 /* Get for how long the server has made no progress with a recovery or a shutdown; answers to
  * queries do not count. The time begins with server_reset_idle_time(). */
 uint64_t server_stalled_ms(struct instance *in);

@@ -116,6 +116,18 @@ void sql_close(struct session *s)
     s->polling = PGRES_POLLING_FAILED;
 }
 
+bool sql_is_idle(const struct session *s)
+{
+    return s->polling == PGRES_POLLING_OK && !query_is_in_progress(s);
+}
+
+bool sql_has_met_lock(const struct session *s)
+{
+    const char *state = PQresultErrorField(s->result, PG_DIAG_SQLSTATE);
+
+    return state != NULL && strcmp(state, "55P03") == 0;
+}
+
 const char *sql_text(const struct session *s, int row, const char *column)
 {
     return row < PQntuples(s->result) ? PQgetvalue(s->result, row, PQfnumber(s->result, column))

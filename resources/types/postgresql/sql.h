@@ -29,6 +29,10 @@ enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *qu
 /* Keep waiting for a query that timed out (SQL_SILENT). SQL_FAILED if it was never sent. */
 enum sql_outcome sql_await(struct session *s, uint32_t limit_ms);
 void sql_close(struct session *s);
+/* Return whether the session is logged in, and has no query in progress. */
+bool sql_is_idle(const struct session *s);
+/* Return whether lock_timeout is the cause of the last SQL_FAILED. */
+bool sql_has_met_lock(const struct session *s);
 
 /* Read a column of the query result after SQL_DONE. SQL NULL reads as "", 0 or false. */
 const char *sql_text(const struct session *s, int row, const char *column);

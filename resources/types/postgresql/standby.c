@@ -167,6 +167,7 @@ static const char *connect_upstream(struct instance *in, const char *role)
 
 /* Find the end of the WAL of a server that is idle, and yet refuses logins: a standby that has
  * started during a transaction with many savepoints does so until it sees that transaction end.
+ * So does one that has replayed a lock on a catalog.
  * Nothing shows that such a server has stopped receiving WAL, so it is restarted without a source.
  */
 static struct facts measure_mute_server(struct instance *in)
@@ -174,9 +175,11 @@ static struct facts measure_mute_server(struct instance *in)
     bool needs_position = !rules_may_follow_primary(&in->view) ||
                           in->database.wal_timeline != in->view.record.timeline;
 
-    if (standby.measured == 0 && needs_position && server_is_recovering() &&
-        role_conf_equals(in, fenced_conf(in)) && elapsed_ms(standby.measured_ms) > MUTE_MS &&
-        server_unresponsive_ms(in) > MUTE_MS && !driver_in_maintenance()) {
+    if (standby.measured == 0 && needs_position && role_conf_equals(in, fenced_conf(in)) &&
+        elapsed_ms(standby.measured_ms) > MUTE_MS &&
+        (server_is_recovering() ? server_unresponsive_ms(in) > MUTE_MS
+                                : server_lock_advice() != NULL) &&
+        !driver_in_maintenance()) {
         if (standby.has_had_source)
             repair_begin(in, REPAIR_RESTART, "it refuses logins, and must report its position");
         else

@@ -333,6 +333,11 @@ const char *server_last_query_error(void)
 }
 
 /* A mute server makes progress for as long as it replays or streams. */
+const char *server_lock_advice(void)
+{
+    return NULL;
+}
+
 uint64_t server_unresponsive_ms(struct instance *in)
 {
     struct node *n = world.current;
