@@ -114,7 +114,8 @@ void warn_about_disk_protection(struct remote *r, struct planned *p, const char 
 /* -------------------------------------------------------------- take_over.c */
 
 /* Fill in `take_over`, and withdraw the predicted starts that an obstacle would prevent. */
-bool rehearse_take_overs(struct remote *r, struct planned *p);
+bool rehearse_take_overs(struct remote *r, struct planned *p,
+                         const struct cluster_answers *answers);
 
 /* -------------------------------------------------------------- condition.c */
 

@@ -104,7 +104,7 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
     if (denial != NULL)
         tree_append(r->arena, &p->warnings, tree_text(denial));
     update_unmet_goals(r->arena, p);
-    return predict_disk_protection(r, p) && rehearse_take_overs(r, p);
+    return predict_disk_protection(r, p) && rehearse_take_overs(r, p, &answers);
 }
 
 bool plan_change_waits_for_start(const struct planned *p, const struct difference *d)

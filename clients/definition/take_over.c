@@ -26,6 +26,24 @@ static struct value list_starting_nodes(struct arena *a, const struct planned *p
     return nodes;
 }
 
+/* Add the possible owners that would start a new copy later: those that are down or paused, or all
+ * if the set stays offline. An empty or missing `possible` allows all nodes. */
+static void add_waiting_nodes(struct arena *a, const struct value *all,
+                              const struct value *possible, struct value *nodes)
+{
+    bool stays_offline = nodes->len == 0;
+
+    VALUE_EACH (node, all) {
+        bool is_possible = possible == NULL || possible->len == 0;
+
+        VALUE_EACH (name, possible)
+            is_possible |=
+                name->type == VALUE_STR && name_equal(name->str, value_text(node, "name"));
+        if (is_possible && (stays_offline || !value_is_str(value_get(node, "state"), "Up")))
+            tree_append(a, nodes, tree_text(value_text(node, "name")));
+    }
+}
+
 /* Get the parameter `key` of the last step for `resource` that has it; NULL if none has. */
 static const struct value *find_parameter(const struct plan *plan, const char *resource,
                                           const char *key)
@@ -124,14 +142,14 @@ static const char *explain_refusal(struct arena *a, uint32_t code)
 }
 
 static bool rehearse_resource(struct remote *r, struct planned *p, const struct goal *goal,
-                              const char *type)
+                              const char *type, const struct value *all_nodes)
 {
     struct arena *a = r->arena;
     struct remote_call call = {.method = "resource.rehearse_take_over",
                                .params = tree_map_of(a, "name", tree_text(goal->name)),
                                .tolerates = tolerates_any_error};
     const struct value *properties = find_parameter(&p->plan, goal->name, "properties");
-    const struct value *possible = find_parameter(&p->plan, goal->name, "possible"), *answer;
+    const struct value *answer;
     struct value nodes = list_starting_nodes(a, p, goal->name);
 
     if (nodes.len == 0 && goal->state != NULL)
@@ -139,11 +157,9 @@ static bool rehearse_resource(struct remote *r, struct planned *p, const struct 
     tree_put(a, &call.params, "type", tree_text(type));
     if (properties != NULL)
         tree_put(a, &call.params, "properties", *properties);
-    /* A new copy also belongs on a node that is down or paused, so the starts do not tell. */
-    if (goal->state != NULL)
-        tree_put(a, &call.params, "nodes", nodes);
-    else if (possible != NULL && possible->len > 0)
-        tree_put(a, &call.params, "nodes", *possible);
+    if (goal->state == NULL)
+        add_waiting_nodes(a, all_nodes, find_parameter(&p->plan, goal->name, "possible"), &nodes);
+    tree_put(a, &call.params, "nodes", nodes);
     if (!r->call(r, &call, a, &answer)) {
         add_finding(a, p, goal->name, "unchecked", TREE_ARRAY, explain_refusal(a, call.refused));
         return call.refused != 0;
@@ -158,13 +174,14 @@ static bool rehearse_resource(struct remote *r, struct planned *p, const struct 
     return true;
 }
 
-bool rehearse_take_overs(struct remote *r, struct planned *p)
+bool rehearse_take_overs(struct remote *r, struct planned *p, const struct cluster_answers *answers)
 {
     p->take_over = TREE_ARRAY;
     for (const struct goal *g = p->plan.goals; g < p->plan.goals + p->plan.goal_count; g++) {
         const struct type *t = g->type != NULL ? type_find(g->type) : NULL;
 
-        if (t != NULL && t->takes_data_over && !rehearse_resource(r, p, g, t->name))
+        if (t != NULL && t->takes_data_over &&
+            !rehearse_resource(r, p, g, t->name, &answers->nodes))
             return false;
     }
     return true;

@@ -27,7 +27,7 @@ struct asked_node {
     const char *name;
     const char *fault; /* Why the node has no result; NULL: it takes part. */
     bool is_asked;     /* The node has got the question of the current round. */
-    char *output;      /* What the node has printed in the current round; NULL: no answer yet. */
+    char *output;      /* The output of the current round; NULL: no answer yet. */
 };
 
 /* A pending rehearsal. It keeps no pointer into the cluster state, and its texts are in `held`. */
@@ -88,7 +88,7 @@ static void write_surveys(const struct take_over *t, struct sink *s)
     sink_end(s);
 }
 
-/* Both rounds together end before the caller gives up. The first has little to do. */
+/* The two rounds end before the caller gives up. The first has little to do. */
 static void begin_round(struct take_over *t, bool is_last)
 {
     unsigned limit_ms = api_timeout(t->held->request.params) / (is_last ? 2 : 4);

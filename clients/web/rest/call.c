@@ -18,9 +18,10 @@ enum {
 /* API calls that only read the cluster state are answered or refused within LINK_READ_MS. */
 static unsigned call_timeout_ms(const struct method *m)
 {
-    static const char *const slow[] = {"whatif.run",       "history.get",  "fence.test",
-                                       "fence.describe",   "type.get",     "resource.logs",
-                                       "cluster.validate", "cluster.probe"};
+    static const char *const slow[] = {
+        "whatif.run",       "history.get",   "fence.test",
+        "fence.describe",   "type.get",      "resource.logs",
+        "cluster.validate", "cluster.probe", "resource.rehearse_take_over"};
 
     if (strncmp(m->name, "guest.", strlen("guest.")) == 0 && m->right == RIGHT_FULL)
         return m->does == READS ? SLOW_CALL_MS : GUEST_CALL_MS;

@@ -123,6 +123,10 @@ def test_the_plan_names_what_would_change_and_changes_nothing(site: Site) -> Non
     ('BinDirectory = "/opt/nothing"', "lacks the server", ["n1", "n2", "n3"]),
     ('User = "nobody-at-all"', "cannot run as the user", ["n1", "n2", "n3"]),
     ('Settings = ["work_mem=much"]', "does not accept", ["n1", "n2", "n3"]),
+    (f'Settings = ["archive_comand=send {SECRET}"]', "archive_comand", ["n1", "n2", "n3"]),
+    ('Settings = ["logging_collector=on", "log_directory=/var/log/absent"]', "/var/log/absent",
+     ["n1", "n2", "n3"]),
+    ('WalDirectory = "/absent"', "the clone needs /absent", ["n1"]),
     ('Settings = ["shared_preload_libraries=absent"]', "absent", ["n1", "n2", "n3"]),
     ('Settings = ["ssl=on"]', "server.crt", ["n2", "n3"]),
     ('Settings = ["listen_addresses=localhost"]', "no other copy could connect", ["n2", "n3"]),
@@ -157,6 +161,28 @@ def test_a_node_without_data_must_have_what_its_clone_needs(site: Site) -> None:
         plan = site.plan()
     assert nodes_with(plan, "obstacle", "outside.conf") == ["n1"]
     assert nodes_with(plan, "obstacle", "absent") == ["n1", "n3"]
+
+
+@pytest.mark.long
+def test_working_tls_files_and_libraries_are_no_obstacle(site: Site) -> None:
+    for node in site.primary, site.standby:
+        as_postgres(node, f"cd {OLD}; umask 077; openssl req -x509 -newkey rsa:2048 -nodes "
+                          "-subj /CN=db -keyout own.key -out own.crt")
+    assert not is_blocked(site.plan("""Access = ["hostssl all all samenet cert"]
+        Settings = ["ssl=on", "ssl_cert_file=own.crt", "ssl_key_file=own.key",
+            "ssl_ca_file=own.crt", "shared_preload_libraries=pg_stat_statements,pg_prewarm"]"""))
+
+
+@pytest.mark.long
+def test_only_possible_owners_are_asked_and_a_silent_one_is_named(site: Site) -> None:
+    assert nodes_with(site.plan('possible = ["n2", "n3"]'), "found") == ["n2", "n3"]
+    site.standby.sh("systemctl stop holdfastd")
+    try:
+        site.empty.wait("node", "n2", "Down", PATIENCE_S)
+        assert nodes_with(site.plan(), "unchecked", "it is down") == ["n2"]
+    finally:
+        site.standby.sh("systemctl start holdfastd")
+        site.empty.wait("node", "n2", "Up", PATIENCE_S)
 
 
 @pytest.mark.long

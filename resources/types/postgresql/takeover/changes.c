@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/array.h"
 #include "base/file.h"
@@ -18,7 +20,7 @@ enum { ENVIRONMENT_BYTES_MAX = 1 << 20 };
 
 /* ------------------------------------------------------------ single settings */
 
-/* These differ by design, are harmless, or have findings of their own below. */
+/* A setting is left out if it differs by design, is harmless, or has a finding of its own. */
 static bool is_left_out(const char *name)
 {
     return given_setting_is_managed(name, strlen(name)) ||
@@ -188,6 +190,7 @@ static void compare_replication(struct instance *in, struct old_server *old, boo
         in->database.is_standby ? NULL : old_value(in, old, "synchronous_standby_names");
     bool waits = has_peers && driver_number(in->d, "Replication") != REPLICATION_ASYNCHRONOUS;
     const char *tls = conninfo_requires_tls(in) ? trial_setting(in, "ssl") : NULL;
+    const char *delay = settings_configured_value(in, "recovery_min_apply_delay");
     const char *level = has_peers ? trial_setting(in, "wal_level") : NULL;
     const char *senders = has_peers ? trial_setting(in, "max_wal_senders") : NULL;
 
@@ -199,6 +202,10 @@ static void compare_replication(struct instance *in, struct old_server *old, boo
     else if (names != NULL && waits)
         finding_print(in, FINDING_CHANGE,
                       "commits would begin to wait for a standby, so that a failover loses none");
+    if (delay != NULL && strtol(delay, NULL, 10) != 0)
+        finding_print(in, FINDING_CHANGE,
+                      "recovery_min_apply_delay would keep this copy from replicating after a "
+                      "restart or failover: run a delayed standby outside the set");
     if (tls != NULL && strcmp(tls, "on") != 0)
         finding_print(in, FINDING_OBSTACLE,
                       "ReplicationOptions requires TLS, which the server lacks: set ssl=on");
@@ -328,11 +335,25 @@ static void review_commands(struct instance *in, const struct old_server *old)
                       lost);
 }
 
+static void compare_programs(struct instance *in, const struct old_server *old)
+{
+    const char *directory = dirname(arena_strdup(&in->arena, old->program));
+
+    if (access(old->program, F_OK) == 0 &&
+        !file_is_same(old->program, instance_text(in, "%s/postgres", in->bin)))
+        finding_print(
+            in, FINDING_CHANGE,
+            "the server would run from %s, and no longer from %s: set BinDirectory to keep "
+            "its programs and extensions",
+            in->bin, directory);
+}
+
 void changes_print(struct instance *in, struct old_server *old, bool has_peers)
 {
     const struct node_settings own = node_files_read_settings(in);
 
     compare_port(in, old);
+    compare_programs(in, old);
     compare_listen_addresses(in, old, has_peers);
     compare_replication(in, old, has_peers);
     if (!old->is_logged_in || !compare_running_settings(in, old, &own))

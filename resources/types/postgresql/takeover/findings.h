@@ -5,10 +5,10 @@
 #include "resources/types/postgresql/instance.h"
 
 enum finding {
-    FINDING_FOUND,     /* What the node has. */
-    FINDING_OBSTACLE,  /* What would keep the database from serving its clients. */
-    FINDING_CHANGE,    /* What would be different afterwards. */
-    FINDING_UNCHECKED, /* What could not be seen. */
+    FINDING_FOUND,     /* A description of the data. */
+    FINDING_OBSTACLE,  /* A reason why the database would not serve its clients. */
+    FINDING_CHANGE,    /* A difference that the take-over would make. */
+    FINDING_UNCHECKED, /* A part that could not be seen. */
 };
 
 /* The text is cut where a password begins. It should not name this node, because the plan joins

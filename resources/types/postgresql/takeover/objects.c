@@ -71,9 +71,9 @@ static void review_commits(struct instance *in, struct old_server *old)
 /* --------------------------------------------------------------------- slots */
 
 struct slot_lists {
-    const char *unused;  /* Nobody would read these. */
-    const char *staying; /* These have a consumer, and would not follow the primary. */
-    const char *unknown; /* The files do not tell which of the two these are. */
+    const char *unused;  /* Slots without a consumer. */
+    const char *staying; /* Slots with a consumer that would not follow the primary. */
+    const char *unknown; /* Slots that are known only from their files. */
 };
 
 static bool is_holdfasts_slot(const char *name)

@@ -16,9 +16,8 @@ enum { ANSWER_MS = 3000 };
 /* ------------------------------------------------------------------ its files */
 
 /* postmaster.opts has the program, and then each argument in double quotes, without escapes. */
-static const char *const *read_options(struct instance *in)
+static const char *const *read_options(struct instance *in, const char *text)
 {
-    const char *text = instance_read_file(in, instance_text(in, "%s/postmaster.opts", in->data));
     const char *const *options = argv_join(in, ARGV(NULL), ARGV(NULL));
 
     for (const char *at = text != NULL ? strstr(text, " \"") : NULL; at != NULL;) {
@@ -37,15 +36,19 @@ struct old_server old_server_find(struct instance *in)
 {
     enum { PID, DIRECTORY, STARTED, PORT, SOCKET_DIRECTORY, ADDRESS, LINE_COUNT };
     char *rest = instance_read_file(in, instance_text(in, "%s/postmaster.pid", in->data));
+    const char *command = instance_read_file(in, instance_text(in, "%s/postmaster.opts", in->data));
     const char *lines[LINE_COUNT];
 
     for (size_t i = 0; i < LINE_COUNT; i++)
         lines[i] = rest != NULL ? strsep(&rest, "\n") : "";
-    struct old_server old = {.pid = (pid_t)strtol(lines[PID], NULL, 10),
-                             .port = (uint32_t)strtoul(lines[PORT], NULL, 10),
-                             .socket_directory = lines[SOCKET_DIRECTORY],
-                             .address = lines[ADDRESS],
-                             .options = read_options(in)};
+    struct old_server old = {
+        .pid = (pid_t)strtol(lines[PID], NULL, 10),
+        .port = (uint32_t)strtoul(lines[PORT], NULL, 10),
+        .socket_directory = lines[SOCKET_DIRECTORY],
+        .address = lines[ADDRESS],
+        .program =
+            command != NULL ? arena_strndup(&in->arena, command, strcspn(command, " \n")) : "",
+        .options = read_options(in, command)};
 
     if (old.pid <= 0 || !file_is_same(in->data, instance_text(in, "/proc/%d/cwd", old.pid)))
         old.pid = 0;

@@ -11,7 +11,8 @@ struct old_server {
     pid_t pid; /* The postmaster; 0: the server is stopped. */
     uint32_t port;
     const char *socket_directory, *address; /* The first of each; "": none. */
-    const char *const *options;             /* Its last command line, without the program. */
+    const char *program;                    /* The program of the last start; "": unknown. */
+    const char *const *options;             /* The arguments of the last start. */
     bool is_holdfasts;                      /* Holdfast has made that start. */
     struct session session;                 /* A superuser's session, if `is_logged_in`. */
     bool is_logged_in;

@@ -8,6 +8,8 @@
 
 #include "resources/driver/standby_question.h"
 #include "resources/os/tcp_sockets.h"
+#include "resources/schema/quote.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/takeover/changes.h"
 #include "resources/types/postgresql/takeover/findings.h"
@@ -66,7 +68,8 @@ static bool can_create(struct instance *in, const char *directory)
 static void check_paths_for_clone(struct instance *in, const struct survey *primary)
 {
     char *files = arena_strdup(&in->arena, primary->outside);
-    char *tablespaces = arena_strdup(&in->arena, primary->tablespaces);
+    char *directories =
+        instance_text(in, "%s%s", primary->tablespaces, driver_text(in->d, "WalDirectory"));
 
     for (const char *path = NULL; (path = strsep(&files, "\t")) != NULL;)
         if (path[0] != '\0' && eaccess(path, R_OK) != 0)
@@ -74,11 +77,46 @@ static void check_paths_for_clone(struct instance *in, const struct survey *prim
                           "the clone would lack %s, which the server on %s reads: move that file "
                           "into the data directory, or put it on each node",
                           path, primary->node);
-    for (const char *path = NULL; (path = strsep(&tablespaces, "\t")) != NULL;)
+    for (const char *path = NULL; (path = strsep(&directories, "\t")) != NULL;)
         if (path[0] != '\0' && !can_create(in, path))
-            finding_print(in, FINDING_OBSTACLE,
-                          "the clone needs %s for a tablespace: create that directory for %s", path,
-                          in->user);
+            finding_print(
+                in, FINDING_OBSTACLE,
+                "the clone needs %s for a tablespace or its WAL: create that directory for %s",
+                path, in->user);
+}
+
+/* The trial has no logging collector, which stops a start if it cannot open its file. */
+static void check_log_directory(struct instance *in)
+{
+    const char *path = settings_configured_value(in, "log_directory");
+    const char *collects =
+        path != NULL && path[0] == '/' ? trial_setting(in, "logging_collector") : NULL;
+
+    if (collects != NULL && strcmp(collects, "on") == 0 && eaccess(path, W_OK | X_OK) != 0 &&
+        (errno != ENOENT || eaccess(dirname(arena_strdup(&in->arena, path)), W_OK | X_OK) != 0))
+        finding_print(in, FINDING_OBSTACLE,
+                      "PostgreSQL would not start, because it cannot write to its log_directory: "
+                      "create %s for %s",
+                      path, in->user);
+}
+
+/* A refused line may have a password in any form, so only its name and its origin are kept. */
+static const char *hide_refused_value(struct instance *in, const char *fault)
+{
+    char *text = arena_strdup(&in->arena, fault);
+
+    message_reveal_quotes(text);
+    const char *line = strstr(text, "the line: "), *origin = strrchr(text, '#');
+
+    if (line == NULL)
+        return text;
+    line += strlen("the line: ");
+    return instance_text(
+        in, "%.*s = ... %s", (int)(line + given_setting_name_length(line) - text), text,
+        origin != NULL && (origin[1] == ' ' &&
+                           (origin[2] == '/' || strcmp(origin, "# the property Settings") == 0))
+            ? origin
+            : "");
 }
 
 static void try_start(struct instance *in, const char *control, struct old_server *old,
@@ -87,13 +125,15 @@ static void try_start(struct instance *in, const char *control, struct old_serve
     const char *fault = trial_prepare(in);
 
     if (fault != NULL) {
-        finding_print(in, FINDING_OBSTACLE, "the configuration cannot be used: %s", fault);
+        finding_print(in, FINDING_OBSTACLE, "the configuration cannot be used: %s",
+                      hide_refused_value(in, fault));
         finding_print(in, FINDING_UNCHECKED,
                       "the libraries, TLS files, access rules and changes of settings were not "
                       "checked: correct the configuration, and plan again");
         return;
     }
     trial_start(in, control);
+    check_log_directory(in);
     if (old != NULL)
         changes_print(in, old, has_peers);
 }
@@ -126,7 +166,7 @@ static void rehearse_without_data(struct instance *in, struct surveys all)
 
 /* ------------------------------------------------------- a node with a database */
 
-/* These are the conditions of may_become_first_primary() in rules.c, as each node sees them. */
+/* Each node checks its part of the conditions of may_become_first_primary() in rules.c. */
 static void compare_with_other_nodes(struct instance *in, struct surveys all)
 {
     const struct survey *primary = find_other(in, all, CONTENT_PRIMARY);
@@ -196,6 +236,12 @@ static void rehearse(struct instance *in, struct old_server *old)
     enum content content = survey_classify(in, old);
 
     check_port(in, old);
+    VALUE_EACH (other, value_get(in->d->question, "surveys"))
+        if (content != CONTENT_COPY && value_get(other, "output") == NULL)
+            finding_print(in, FINDING_UNCHECKED,
+                          "the data was not compared with that of %s, for whose copy the first "
+                          "promotion would wait",
+                          value_text(other, "node"));
     if (content == CONTENT_EMPTY)
         rehearse_without_data(in, surveys_read(in));
     else if (content == CONTENT_COPY)

@@ -1,4 +1,4 @@
-/* What each node tells the others about its data, before they rehearse a take-over. Blocks. */
+/* A survey describes a node's data to the others, before they rehearse a take-over. Blocks. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_SURVEY_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_SURVEY_H
 

@@ -40,7 +40,9 @@ static void write_trial_file(struct instance *in, const char *name, const void *
 
 bool trial_open(struct instance *in)
 {
-    static const char *const needed[] = {"", "global", "pg_notify", "pg_dynshmem"};
+    /* The postmaster needs the first of these, and libraries that it loads may use the others. */
+    static const char *const needed[] = {"",     "global",  "pg_notify",  "pg_dynshmem",
+                                         "base", "pg_stat", "pg_stat_tmp"};
     const char *altered =
         instance_read_file(in, instance_text(in, "%s/postgresql.auto.conf", in->data));
     const char *top = mkdtemp(arena_strdup(&in->d->arena, "/tmp/holdfast-plan-XXXXXX"));
@@ -149,10 +151,10 @@ static const char *const *add_tls_paths(struct instance *in, const char *const *
 static const char *const *add_confinement(struct instance *in, const char *const *argv)
 {
     static const char *const settings[] = {
-        /* These keep the trial away from what the running server uses. */
+        /* The trial must not use what the running server uses. */
         "listen_addresses=", "external_pid_file=", "logging_collector=off", "archive_mode=off",
         "shared_buffers=16MB", "huge_pages=off",
-        /* These make its log readable. */
+        /* The log must have a known form. */
         "log_destination=stderr", "log_line_prefix=", "log_min_messages=log", "lc_messages=C",
         "log_error_verbosity=default"};
 
