@@ -17,7 +17,7 @@ $(BUILD)/tests/unit-net: private LINK_FLAGS = -Wl,--wrap=getaddrinfo
 $(call unit,groupmgr,$(GROUPMGR) $(NET) $(BASE))
 $(call unit,consensus,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
 $(call unit,resources,$(call objects,$(addprefix resources/types/postgresql/,backups/archive_ledger.c \
-    clients/status_answers.c rules.c state.c)) \
+    clients/status_answers.c served/profile.c rules.c state.c)) \
     $(RESOURCES) $(NET) $(BASE) | $(OUT)/holdfast-monitor $(DRIVERS),uv tls)
 $(call unit,node,$(call objects,node/tiebreaker/stores/actions.c) $(DAEMON),$(DAEMON_LIBS))
 $(call unit,cli,$(CLI) $(CLIENT),json $(CLI_LIBS))

@@ -7,6 +7,7 @@
  *   wal-needed-NAME       of the cluster: the WAL that the copies still need (retention.h)
  *   wal-archive-NAME      of the cluster: the WAL that the archive lacks (archive_ledger.h)
  *   accept-archive-gap-NAME  of the cluster, from the operator: gives that WAL up
+ *   served-NAME           of the cluster: what clients meet at the primary (served/profile.h)
  *   copy-NAME             of a node: its instance's status
  *   master-NAME           of a node: its promotion score
  *   accept-loss-NAME      of a node, from the operator: forces a promotion
@@ -21,6 +22,7 @@
 #define RECORD_PREFIX "postgresql-"
 #define CONSENT_PREFIX "accept-loss-"
 #define GAP_CONSENT_PREFIX "accept-archive-gap-"
+#define SERVED_PREFIX "served-"
 #define NEEDED_PREFIX "wal-needed-"
 #define ARCHIVE_PREFIX "wal-archive-"
 

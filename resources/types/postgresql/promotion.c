@@ -316,12 +316,21 @@ enum driver_outcome promotion_promote(struct instance *in)
 
 static const char *find_fault_of_target(struct instance *in)
 {
-    for (const struct copy *c = in->view.copies; c < in->view.copies + in->view.count; c++)
+    for (const struct copy *c = in->view.copies; c < in->view.copies + in->view.count; c++) {
+        const char *part = c->is_target ? served_find_obstacle(&in->report, &c->report) : NULL;
+
         if (c->is_target && c->report.is_closed != 0 && in->report.is_closed == 0)
             return instance_text(in,
                                  "the copy on %s refuses new connections, so clients would be "
                                  "locked out: see its warning",
                                  c->node);
+        if (part != NULL)
+            return instance_text(
+                in,
+                "the copy on %s differs from the primary in %s, so clients could fail "
+                "there: see its warning",
+                c->node, part);
+    }
     return capture_check_target(in);
 }
 

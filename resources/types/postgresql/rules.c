@@ -15,6 +15,7 @@ enum {
     SCORE_SLOW = 800,
     SCORE_DETACHED = 700,
     SCORE_LACKS_SLOTS = 600, /* A consumer of changes could not go on from this standby. */
+    SCORE_UNLIKE = 550,      /* Some of the primary's clients may fail on this standby. */
     SCORE_CLOSED = 500,
     SCORE_LAST_RESORT = 1,
 };
@@ -297,6 +298,8 @@ static unsigned standby_score(const struct view *v)
 
     if (own_status(v)->is_closed != 0)
         return SCORE_CLOSED;
+    if (own_status(v)->is_unlike != 0)
+        return SCORE_UNLIKE;
     if (own_status(v)->lacks_slots != 0)
         return SCORE_LACKS_SLOTS;
     if (own_status(v)->role == ROLE_DETACHED && rules_primary_is_running(v))

@@ -23,6 +23,10 @@ static const struct field report_fields[] = {
     {"position", offsetof(struct copy_report, position)},
     {"exact", offsetof(struct copy_report, is_exact)},
     {"closed", offsetof(struct copy_report, is_closed)},
+    {"tls", offsetof(struct copy_report, served[SERVED_TLS])},
+    {"settings", offsetof(struct copy_report, served[SERVED_SETTINGS])},
+    {"access", offsetof(struct copy_report, served[SERVED_ACCESS])},
+    {"unlike", offsetof(struct copy_report, is_unlike)},
     {"target", offsetof(struct copy_report, has_target)},
     {"distant", offsetof(struct copy_report, distant)},
     {"failover_slots", offsetof(struct copy_report, failover_slots)},
@@ -177,6 +181,25 @@ struct copy_report status_parse(const char *text)
         if (strlen(role_names[one]) == len && strncmp(role, role_names[one], len) == 0)
             r.role = one;
     return r;
+}
+
+bool served_parts_differ(uint64_t one, uint64_t other)
+{
+    return one > SERVED_BROKEN && other > SERVED_BROKEN && one != other;
+}
+
+const char *served_find_obstacle(const struct copy_report *primary,
+                                 const struct copy_report *target)
+{
+    static const char *const names[] = {[SERVED_TLS] = "its TLS",
+                                        [SERVED_SETTINGS] = "its settings",
+                                        [SERVED_ACCESS] = "whom it admits"};
+
+    for (enum served_part part = 0; part < SERVED_PARTS; part++)
+        if (served_parts_differ(primary->served[part], target->served[part]) ||
+            (target->served[part] == SERVED_BROKEN && primary->served[part] != SERVED_BROKEN))
+            return names[part];
+    return NULL;
 }
 
 const char *replication_record_format(const struct view *v, const struct record *r, struct arena *a)

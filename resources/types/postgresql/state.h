@@ -63,6 +63,14 @@ enum copy_role {
     ROLE_PRIMARY,
 };
 
+/* The parts of what clients meet at a server. The report has a digest of each, or one of the two
+ * values below. COMPAT(level 6): a driver of 0.4.0 reports none, and is compared with nothing. */
+enum served_part { SERVED_TLS, SERVED_SETTINGS, SERVED_ACCESS, SERVED_PARTS };
+enum {
+    SERVED_UNKNOWN,
+    SERVED_BROKEN, /* The server cannot load the part, or cannot serve clients with it. */
+};
+
 /* The status that each PostgreSQL instance publishes as a node attribute. */
 struct copy_report {
     enum copy_role role;
@@ -74,7 +82,9 @@ struct copy_report {
     uint64_t is_exact; /* `position` is the end of a whole WAL record. */
     uint64_t refused;  /* The primary rejects the copy's connections. */
     uint64_t protocol;
-    uint64_t is_closed;  /* New clients cannot log in to the server. */
+    uint64_t is_closed; /* New clients cannot log in to the server. */
+    uint64_t served[SERVED_PARTS];
+    uint64_t is_unlike;  /* A part has been broken, or unlike the primary's, for some seconds. */
     uint64_t has_target; /* The recovery of a restored backup is to end at a chosen point. */
     /* A digest of the names of the failover slots: those that a primary has, or those that a
      * standby could continue. 0: none. */
@@ -132,6 +142,13 @@ const char *replication_record_format(const struct view *v, const struct record 
 /* Parse the replication record into `v`. A node that it names and that no longer has a copy is
  * added to `v` as a stopped copy. Returns false if the text is invalid. */
 bool replication_record_parse(struct view *v, const char *text, struct arena *a);
+
+/* Return whether two values of `served` are digests, and differ. */
+bool served_parts_differ(uint64_t one, uint64_t other);
+/* Get the name of a part in which clients would lose by a move from `primary` to `target`, as in
+ * "its TLS"; NULL if there is none. A part that is broken on the primary prevents no move. */
+const char *served_find_obstacle(const struct copy_report *primary,
+                                 const struct copy_report *target);
 
 /* Format the node names of `members` as a comma-separated list. */
 const char *format_nodes(const struct view *v, uint64_t members, struct arena *a);

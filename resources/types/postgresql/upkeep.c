@@ -8,6 +8,7 @@
 #include "resources/types/postgresql/config/access.h"
 #include "resources/types/postgresql/config/advice.h"
 #include "resources/types/postgresql/config/settings.h"
+#include "resources/types/postgresql/served/served.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/slots/capture.h"
 #include "resources/types/postgresql/tablespaces.h"
@@ -40,6 +41,11 @@ void upkeep_sync_configuration(struct instance *in, bool is_urgent)
                               : NULL);
     tablespaces_remember(in);
     capture_reconcile(in);
+    /* A promotion must not wait for the comparison, and a reload must take effect before it. */
+    if (!is_urgent && !changed && served_check(in, fault != NULL)) {
+        changed = true;
+        last_ms = 0;
+    }
     reachability_check(in, changed);
 }
 
@@ -55,6 +61,7 @@ void upkeep_clear_notices(struct instance *in)
     advice_clear();
     last_ms = 0;
     reachability_reset();
+    served_reset(in);
     archive_pause(in);
     backup_update_lock(in, false);
 }

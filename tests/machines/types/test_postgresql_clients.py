@@ -219,7 +219,8 @@ def test_replication_can_require_verified_tls_and_broken_files_are_named():
         db.whole()
         source = db.local(other, "SHOW primary_conninfo")
         other.write("/tmp/source", f"{source} sslmode=disable replication=true")
-        assert "rejects" in as_postgres(other, 'psql -Xw "$(cat /tmp/source)" -c "" 2>&1 || :')
+        wait_for(lambda: as_postgres(other, 'psql -Xw "$(cat /tmp/source)" -c "" 2>&1 || :'),
+                 "replication without TLS is rejected", until=lambda said: "rejects" in said)
         issue(other, "192.0.2.7")
         db.says(other, "does not match host name")
         refused = other.machine.try_run("holdfast", "group", "move", "db", "--to", other.name,

@@ -1,20 +1,13 @@
 #include "resources/types/postgresql/clients/reachability.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
-#include <stdio.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
-#include "base/array.h"
 #include "base/clock.h"
-#include "base/digest.h"
 #include "resources/os/tcp_sockets.h"
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/server.h"
-#include "resources/types/postgresql/tool.h"
 
 enum {
     LOGIN_EVERY_MS = 10000,
@@ -23,19 +16,14 @@ enum {
     REFUSALS_SHOWN = 3,
 };
 
-static const char settings_query[] =
-    "SELECT current_setting('ssl')::bool AS has_tls, current_setting('ssl_cert_file') AS "
-    "certificate, "
-    "current_setting('ssl_key_file') AS key, current_setting('ssl_passphrase_command') <> '' AS "
-    "is_encrypted, current_setting('listen_addresses') AS listens";
+static const char settings_query[] = "SELECT current_setting('ssl')::bool AS has_tls, "
+                                     "current_setting('listen_addresses') AS listens";
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     struct session login;
     uint64_t login_ms;
-    unsigned refusals;  /* Failed logins in a row. */
-    uint64_t tls_files; /* A digest of the TLS files' names and times at the last check; 0: none. */
-    char tls_fault[DRIVER_TEXT_BYTES];
+    unsigned refusals; /* Failed logins in a row. */
 } checks;
 
 /* ------------------------------------------------------------------ a login */
@@ -86,64 +74,6 @@ static const char *try_login(struct instance *in, bool has_tls)
                          "the server refuses new connections%s at its node's address: %s; "
                          "correct the configuration",
                          has_tls ? " with TLS" : "", checks.login.error);
-}
-
-/* ------------------------------------------------------------ the TLS files */
-
-static const char *data_relative(struct instance *in, const char *path)
-{
-    return instance_text(in, "%s%s%s", path[0] == '/' ? "" : in->data, path[0] == '/' ? "" : "/",
-                         path);
-}
-
-/* libpq checks a client's certificate and key as the server checks its own, before it sends them.
- * The database's user has chosen those names, so only a process that has given up root gets them.
- */
-static const char *check_tls_files(struct instance *in, const char *const files[2])
-{
-    for (unsigned i = 0; i < 2; i++)
-        if (eaccess(files[i], R_OK) != 0)
-            return instance_text(in, "%s cannot read %s: %s", in->user, files[i], strerror(errno));
-    const char *conninfo = instance_text(
-        in, "%s sslmode=require connect_timeout=2 sslcert=%s sslkey=%s", own_conninfo(in, ""),
-        conninfo_quote(in, files[0]), conninfo_quote(in, files[1]));
-    const char *said = tool_run(in, ARGV("psql", "-Xwq", "-c", "", conninfo), NETWORK_MS).output;
-    const char *cause = strstr(said, "failed: ");
-
-    if (cause == NULL || (strstr(said, files[0]) == NULL && strstr(said, files[1]) == NULL))
-        return "";
-    cause += strlen("failed: ");
-    return arena_strndup(&in->arena, cause, strcspn(cause, "\n"));
-}
-
-/* A server that cannot reload its TLS files goes on with the former ones, or without TLS. It says
- * so only in its log, and then does not start again. */
-static const char *watch_tls_files(struct instance *in, const char *const files[2],
-                                   bool is_encrypted)
-{
-    const char *state = "";
-
-    for (unsigned i = 0; i < 2; i++) {
-        struct stat status = {0};
-
-        stat(files[i], &status);
-        state = instance_text(in, "%s %s %lld.%ld", state, files[i],
-                              (long long)status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
-    }
-    uint64_t digest = digest_bytes(state, strlen(state));
-
-    if (digest != checks.tls_files) {
-        snprintf(checks.tls_fault, sizeof checks.tls_fault, "%s",
-                 is_encrypted ? "" : check_tls_files(in, files));
-        if (checks.tls_fault[0] == '\0' && checks.tls_files != 0)
-            server_reload();
-        checks.tls_files = digest;
-        checks.login_ms = 0;
-    }
-    if (checks.tls_fault[0] == '\0')
-        return NULL;
-    return instance_text(in, "the server cannot load its TLS files, and would not start again: %s",
-                         checks.tls_fault);
 }
 
 /* --------------------------------------------------------- listen_addresses */
@@ -213,17 +143,10 @@ void reachability_check(struct instance *in, bool has_reloaded)
         checks.login_ms = 0;
     if (s == NULL)
         return;
-    const char *const files[] = {data_relative(in, sql_text(s, 0, "certificate")),
-                                 data_relative(in, sql_text(s, 0, "key"))};
-    bool has_tls = sql_is_true(s, 0, "has_tls");
-    const char *const faults[] = {
-        has_tls ? watch_tls_files(in, files, sql_is_true(s, 0, "is_encrypted")) : NULL,
-        try_login(in, has_tls), check_listen_addresses(in, sql_text(s, 0, "listens"))};
-    const char *first = NULL;
+    const char *of_addresses = check_listen_addresses(in, sql_text(s, 0, "listens"));
+    const char *of_login = try_login(in, sql_is_true(s, 0, "has_tls"));
 
-    for (size_t i = 0; i < COUNT(faults) && first == NULL; i++)
-        first = faults[i];
-    notice_warn(TOPIC_CLIENTS, first);
+    notice_warn(TOPIC_CLIENTS, of_login != NULL ? of_login : of_addresses);
 }
 
 void reachability_reset(void)

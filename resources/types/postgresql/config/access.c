@@ -287,6 +287,13 @@ const char *access_prepare_start(struct instance *in)
     return fault;
 }
 
+/* A refused text gets another try when a file changes that it or the server's error names. */
+static uint64_t digest_attempt(struct instance *in, const char *text, const char *refusal)
+{
+    return digest_bytes(text, strlen(text)) + node_files_stamp_named(in, text) +
+           node_files_stamp_named(in, refusal);
+}
+
 static const char *install_if_accepted(struct instance *in, struct checked_file *file,
                                        const char *text, bool *ret_changed)
 {
@@ -294,7 +301,7 @@ static const char *install_if_accepted(struct instance *in, struct checked_file 
 
     if (old == NULL || strcmp(old, text) == 0)
         return NULL;
-    if (digest_bytes(text, strlen(text)) == file->refused_digest)
+    if (digest_attempt(in, text, file->refusal) == file->refused_digest)
         return file->refusal;
     const char *fault = settings_write(in, file->name, text, &(bool){false});
 
@@ -309,9 +316,9 @@ static const char *install_if_accepted(struct instance *in, struct checked_file 
     settings_write(in, file->name, old, &(bool){false});
     if (s == NULL)
         return NULL;
-    file->refused_digest = digest_bytes(text, strlen(text));
     snprintf(file->refusal, sizeof file->refusal, "%s is wrong: %s", file->subject,
              quote_private(sql_text(s, 0, "error"), &in->arena));
+    file->refused_digest = digest_attempt(in, text, file->refusal);
     return file->refusal;
 }
 

@@ -4,8 +4,10 @@
 #include <glob.h>
 #include <libgen.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/digest.h"
 #include "base/text.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
@@ -39,6 +41,43 @@ static bool is_expected(struct instance *in, const char *path, const char *marke
     if (!directory_has_marker(in, marker))
         directory_set_marker(in, marker, true);
     return true;
+}
+
+/* ------------------------------------------------------------------- changes */
+
+static uint64_t stamp_file(struct instance *in, const char *path, struct stat *ret_status)
+{
+    *ret_status = (struct stat){0};
+    stat(path, ret_status);
+    const char *text = instance_text(in, "%s %ju %jd.%ld %d", path, (uintmax_t)ret_status->st_ino,
+                                     (intmax_t)ret_status->st_ctim.tv_sec,
+                                     ret_status->st_ctim.tv_nsec, eaccess(path, R_OK));
+
+    return digest_bytes(text, strlen(text));
+}
+
+uint64_t node_files_stamp(struct instance *in, const char *path)
+{
+    struct stat status;
+    uint64_t stamp = stamp_file(in, path, &status);
+    glob_t found;
+
+    if (!S_ISDIR(status.st_mode) || glob(instance_text(in, "%s/*", path), 0, NULL, &found) != 0)
+        return stamp;
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        stamp += stamp_file(in, found.gl_pathv[i], &status);
+    globfree(&found);
+    return stamp;
+}
+
+uint64_t node_files_stamp_named(struct instance *in, const char *text)
+{
+    char *rest = arena_strdup(&in->arena, text);
+    uint64_t stamp = 0;
+
+    for (const char *word = NULL; (word = strsep(&rest, " \t\r\n\",@")) != NULL;)
+        stamp += word[0] == '/' && word[1] != '\0' ? node_files_stamp(in, word) : 0;
+    return stamp;
 }
 
 /* ----------------------------------------------------------- postgresql.conf */

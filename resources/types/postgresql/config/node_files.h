@@ -27,6 +27,12 @@ const char *node_files_listen_addresses(struct instance *in, const struct node_s
 void node_files_note_copy(struct instance *in);
 bool listen_addresses_has_wildcard(const char *value);
 
+/* Get a number that changes when the file `path`, or a file in the directory `path`, appears,
+ * disappears, is written, or gets other permissions. */
+uint64_t node_files_stamp(struct instance *in, const char *path);
+/* Like node_files_stamp(), for all absolute paths that occur in `text`. */
+uint64_t node_files_stamp_named(struct instance *in, const char *text);
+
 /* Get the next line of `*rest` without its indentation, and cut it off; NULL after the last. */
 const char *next_line(char **rest);
 
