@@ -65,5 +65,7 @@ bool attribute_number(const char *text, int64_t *ret);
 bool attribute_condition_is_valid(const char *condition);
 /* Return whether a valid condition is true for an attribute with `value` (NULL: not set). */
 bool attribute_condition_holds(const char *condition, const char *value);
+/* Return whether a valid condition is false for the number `value`, but true for a lower one. */
+bool attribute_condition_wants_less(const char *condition, const char *value);
 
 #endif

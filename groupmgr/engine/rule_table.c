@@ -9,6 +9,7 @@
 #include "groupmgr/rules/placement/dead_port.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/give_way.h"
+#include "groupmgr/rules/placement/requirements.h"
 #include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/recovery/rescue.h"
@@ -111,6 +112,7 @@ static const struct rule {
     {drains_run, INPUTS_WHOLE_STATE},
     {run_elections, INPUTS_WHOLE_STATE | INPUT_SETTLED_GROUPS},
     {dead_ports_update_all, INPUTS_OF_PLACEMENT},
+    {requirements_follow_promotions, INPUT_CLUSTER | INPUT_ATTRIBUTES | INPUT_LINKED_GROUPS},
     {run_group_rules, INPUT_CLUSTER | INPUT_NODES | INPUT_GROUPS},
 };
 

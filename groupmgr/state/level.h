@@ -375,6 +375,10 @@ enum {
     /* COMPAT(level 6): below level 7, a group is not parked on an owner that is stopping. If its
      * start falls due there, the drain gives it to the next node, and it stays Offline. */
     PARKED_LEAVING_LEVEL = 7,
+
+    /* COMPAT(level 6): below level 7, a group that requires a standby's score stays on a promoted
+     * copy's node for its ConditionDelay. */
+    PROMOTED_OWNER_LEVEL = 7,
 };
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the

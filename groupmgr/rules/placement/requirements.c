@@ -1,14 +1,18 @@
 #include "groupmgr/rules/placement/requirements.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "groupmgr/attributes.h"
+#include "groupmgr/promotion.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/displace.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/sets.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
@@ -92,7 +96,59 @@ static bool owner_fails_required_check(const struct group_record *g)
            group_track_result(&g->group, &g->owner->node) == TRACK_FAILS;
 }
 
-void requirements_update_timer(struct cluster *c, struct group_record *g)
+/* Return whether the attribute `name` is the score of a copy that the owner of `g` has promoted, or
+ * is promoting. */
+static bool is_score_of_promoted_copy(const struct cluster *c, const struct group_record *g,
+                                      const char *name)
+{
+    if (strncmp(name, SCORE_PREFIX, strlen(SCORE_PREFIX)) != 0)
+        return false;
+    const struct resource_record *original = find_resource_called(c, name + strlen(SCORE_PREFIX));
+
+    if (original == NULL || !group_is_set(original->resource.group))
+        return false;
+    const struct resource *copy = clone_instance_on_node(&original->resource, g->group.owner);
+    const struct resource *promotion = copy != NULL ? promotion_of_instance(copy) : NULL;
+
+    return promotion != NULL &&
+           (instance_is_promoted(copy) || promotion->state == RESOURCE_ONLINE_PENDING);
+}
+
+/* Return whether a promotion has raised a score of the owner above what `g` requires. A score that
+ * is too low can be a brief lag or fault, also on a primary. */
+static bool owner_fails_by_promotion(const struct cluster *c, const struct group_record *g)
+{
+    const struct strings *list = &g->group.requirements;
+
+    if (c->level < PROMOTED_OWNER_LEVEL)
+        return false;
+    for (size_t at = 0; at < list->len; at += strlen(list->text + at) + 1) {
+        const char *condition = list->text + at;
+        char name[NAME_BYTES_MAX + 1];
+
+        snprintf(name, sizeof name, "%.*s", (int)attribute_name_length(condition), condition);
+        if (is_score_of_promoted_copy(c, g, name) &&
+            attribute_condition_wants_less(condition, cluster_attribute(c, g->group.owner, name)))
+            return true;
+    }
+    return false;
+}
+
+/* A group that is vetoed keeps its timer. The end of the obstacle settles the group again. */
+static void skip_delay_after_promotion(struct cluster *c, struct group_record *g)
+{
+    if (g->group.unmet_at_ms > c->now_ms + 1 && owner_fails_by_promotion(c, g) &&
+        !group_is_vetoed(&g->group, MOTIVE_REQUIRES))
+        timer_set_in(c, &g->unmet, 1);
+}
+
+void requirements_follow_promotions(struct cluster *c)
+{
+    for (unsigned i = 0; c->sets != NULL && i < c->requiring.count; i++)
+        skip_delay_after_promotion(c, c->requiring.groups[i]);
+}
+
+static void start_or_clear_delay(struct cluster *c, struct group_record *g)
 {
     bool is_counting = g->group.unmet_at_ms != 0;
     bool must_leave = group_must_leave_for_requires(c, g);
@@ -115,6 +171,12 @@ void requirements_update_timer(struct cluster *c, struct group_record *g)
         group_note(c, g, CAUSE_CONDITION_UNMET, unmet != NULL ? unmet : "TrackRequired");
     else if (unmet == NULL && group_is_quiescent(g) && !owner_fails_required_check(g))
         group_note(c, g, CAUSE_CONDITION_MET, NULL);
+}
+
+void requirements_update_timer(struct cluster *c, struct group_record *g)
+{
+    start_or_clear_delay(c, g);
+    skip_delay_after_promotion(c, g);
 }
 
 void on_condition_delay_expired(struct cluster *c, struct group_record *g)

@@ -4,6 +4,9 @@
  * a common fault at different times. Then it moves, or else stops and waits in the queue. A tracked
  * check with TrackRequired is such a condition, too, but has its own delay.
  *
+ * A group gets no delay if its owner fails a condition because a copy there was promoted. That does
+ * not pass by itself, and the group's clients would use the primary meanwhile.
+ *
  * Invariant: a group that has a place on such a node is leaving, or its timer `unmet` is set, or
  * the cluster is in maintenance. Each change of a group ends in requirements_update_timer(), and a
  * change of attributes touches the groups for which it changes the answer. */
@@ -19,6 +22,8 @@ void requirements_apply_changes(struct cluster *c, struct node_record *n, bool *
 
 /* Set or clear the ConditionDelay timer of a group. Call this after each change of the group. */
 void requirements_update_timer(struct cluster *c, struct group_record *g);
+/* End the ConditionDelay of each group whose owner fails a condition because of a promotion. */
+void requirements_follow_promotions(struct cluster *c);
 void on_condition_delay_expired(struct cluster *c, struct group_record *g);
 /* If the finished operation of `g` has stopped it for Requires, end that operation, queue a start
  * and return true. */

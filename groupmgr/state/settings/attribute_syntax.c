@@ -133,3 +133,13 @@ bool attribute_condition_holds(const char *condition, const char *value)
 
     return accepts == 0 ? value != NULL : (accepts & compare_with_operand(value, operand)) != 0;
 }
+
+bool attribute_condition_wants_less(const char *condition, const char *value)
+{
+    const char *operand = NULL;
+    unsigned accepts = operator_parse(condition, &operand);
+    unsigned result = compare_with_operand(value, operand);
+
+    return (accepts & result) == 0 && ((result == EQUAL && (accepts & LESS) != 0) ||
+                                       (result == GREATER && (accepts & (LESS | EQUAL)) != 0));
+}

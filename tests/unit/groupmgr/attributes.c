@@ -38,6 +38,19 @@ static uint32_t put_if(struct world *w, const char *if_value, const char *value)
     return code;
 }
 
+Test(attributes, a_condition_wants_less_only_of_a_number_that_is_too_high)
+{
+    static const char *const exceeded[] = {"a=1", "a<2", "a<1", "a<=1", "a!=2"};
+    static const char *const others[] = {"a", "a=2", "a=3", "a>2", "a>=3", "a<3", "a!=1", "a=x"};
+
+    for (size_t i = 0; i < sizeof exceeded / sizeof exceeded[0]; i++) {
+        cr_expect(attribute_condition_wants_less(exceeded[i], "2"), "%s", exceeded[i]);
+        cr_expect_not(attribute_condition_wants_less(exceeded[i], NULL), "%s", exceeded[i]);
+    }
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        cr_expect_not(attribute_condition_wants_less(others[i], "2"), "%s", others[i]);
+}
+
 Test(attributes, conditions_compare_numbers_as_numbers_and_the_rest_as_text)
 {
     static const char *const holding[][2] = {
