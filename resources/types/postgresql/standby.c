@@ -18,6 +18,7 @@
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/slots/capture.h"
 #include "resources/types/postgresql/slots/retention.h"
+#include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/upkeep.h"
 #include "resources/types/postgresql/waiting.h"
 
@@ -518,8 +519,10 @@ static const char *start_standby(struct instance *in)
     if (in->database.is_restored)
         node_files_note_copy(in);
     archive_hand_over(in);
-    const char *fault = in->database.is_standby ? NULL : directory_make_standby(in);
+    const char *fault = tablespaces_set_leftovers_aside(in);
 
+    if (fault == NULL && !in->database.is_standby)
+        fault = directory_make_standby(in);
     if (fault != NULL)
         return fault;
     archive_forget_waiting_files(in, false);

@@ -47,8 +47,19 @@ void tablespaces_remember(struct instance *in)
     settings_write(in, TABLESPACES_FILE, lines, &(bool){false});
 }
 
+/* A clone or a rewind has all tablespaces, and the others belong to a replaced data directory. */
+static bool is_restored_as_standby(struct instance *in)
+{
+    const char *label = instance_read_file(in, instance_text(in, "%s/backup_label", in->data));
+
+    return label != NULL && !has_line(in, label, "LABEL: " CLONE_LABEL) &&
+           !has_line(in, label, "BACKUP METHOD: pg_rewind");
+}
+
 const char *tablespaces_set_leftovers_aside(struct instance *in)
 {
+    if (!in->database.is_restored && !is_restored_as_standby(in))
+        return NULL;
     char *rest = instance_read_file(in, work_path(in, TABLESPACES_FILE));
     const char *in_use = list_directories_in_use(in);
 

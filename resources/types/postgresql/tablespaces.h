@@ -8,10 +8,13 @@
 
 #include "resources/types/postgresql/instance.h"
 
+/* The label of the base backups with which the driver clones the primary. */
+#define CLONE_LABEL "holdfast clone"
+
 /* Remember the directories of the database's tablespaces, beyond a restore. */
 void tablespaces_remember(struct instance *in);
-/* Rename each remembered directory that the restored backup does not use. Returns NULL or an error.
- */
+/* If the data is a restored backup, also one for a standby, rename each remembered directory that
+ * it does not use. Returns NULL or an error. */
 const char *tablespaces_set_leftovers_aside(struct instance *in);
 
 #endif

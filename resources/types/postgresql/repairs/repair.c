@@ -13,6 +13,7 @@
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/repairs/space.h"
 #include "resources/types/postgresql/server.h"
+#include "resources/types/postgresql/tablespaces.h"
 #include "resources/types/postgresql/tool.h"
 
 enum {
@@ -109,7 +110,7 @@ static void start_base_backup(struct instance *in)
         in, PHASE_CLONE,
         argv_join(in,
                   ARGV("pg_basebackup", "--checkpoint=fast", "--progress", "--no-password",
-                       "--no-manifest", "--dbname", primary_conninfo(in)),
+                       "--no-manifest", "--label", CLONE_LABEL, "--dbname", primary_conninfo(in)),
                   argv_join(in, directory_map_tablespaces(in, primary_conninfo(in)),
                             directory_new_data_arguments(in))));
 }
