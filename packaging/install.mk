@@ -54,6 +54,7 @@ FILES_faults = \
     $(call into,644,$(SHIM) docker-compose.yml,$(PRIVATEDIR)) \
     $(call below,clients/faults,$(wildcard clients/faults/*/*.py),$(PRIVATEDIR)) \
     $(call as,644,packaging/completion/holdfast-faults.bash-completion,$(COMPLETION)/holdfast-faults)
+FILES_tools = $(call into,755,packaging/holdfast-postgresql-trial,$(PREFIX)/sbin)
 FILES_python = $(call below,clients/python, \
     $(wildcard $(addprefix clients/python/holdfast/,*.py */*.py py.typed)),$(PYTHONDIR))
 FILES_docs = $(call below,.,README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE LICENSE.GPL \
@@ -70,13 +71,14 @@ FILES_services = \
     $(call as,644,$(PAMFILE),$(PREFIX)/lib/pam.d/holdfast)
 FILES_manuals = \
     $(foreach page,holdfast.1 holdfast-faults.1 holdfast.conf.5 holdfastd.8 holdfast-monitor.8 \
-        holdfast-web.8,$(call into,644,$(BUILD)/manuals/$(page),$(MANDIR)/$(subst .,man,$(suffix $(page)))))
+        holdfast-web.8 holdfast-postgresql-trial.8, \
+        $(call into,644,$(BUILD)/manuals/$(page),$(MANDIR)/$(subst .,man,$(suffix $(page)))))
 FILES_examples = \
     $(call as,644,$(BUILD)/manuals/holdfast.conf,$(SAMPLE)) \
     $(call into,755,$(filter-out %.toml,$(wildcard packaging/examples/*)),$(SHAREDIR)) \
     $(call into,644,$(wildcard packaging/examples/*.toml packaging/monitoring/*),$(SHAREDIR))
 FILES_ansible = $(call below,packaging/ansible/roles,$(wildcard packaging/ansible/roles/*/*/*),$(ROLESDIR))
-SETS := programs completion faults python docs headers services manuals examples ansible
+SETS := programs completion faults tools python docs headers services manuals examples ansible
 
 # ----------------------------------------------------------------- targets
 field = $(word $(1),$(subst |, ,$(2)))

@@ -12,6 +12,8 @@ from waiting import wait_for
 
 ADDRESS = f"{NETWORK}.80"
 DATA = "/var/lib/postgresql/server"
+TRIAL = "/var/lib/postgresql/trial"
+TRIAL_TOOL = TOP / "packaging/holdfast-postgresql-trial"
 EXAMPLE = "/usr/share/holdfast/postgresql.toml"
 PATIENCE_S = 150
 LOGIN = "user=app password=change-me dbname=postgres connect_timeout=5 tcp_user_timeout=5000"
@@ -126,6 +128,19 @@ def configure_pgbackrest(site: Site) -> None:
     for node in site.nodes:
         node.sh("mkdir -p /shared/backup; ln -s /shared/backup /backup")
         follow(node, "back-up-postgresql.md", "repo1-path")
+
+
+def try_a_restore(host: Host, query: str, replaced: dict[str, str] | None = None) -> list[str]:
+    """Types the whole page in, and gives the rows with which the trial answers the query."""
+    host.write(f"/usr/local/sbin/{TRIAL_TOOL.name}", TRIAL_TOOL.read_text(), 0o755)
+    with Page("how-to/try-a-postgresql-restore.md", replaced=replaced) as page:
+        for words in "trial restore", "trial start", "pg_is_in_recovery":
+            page.type(shell(host), words)
+        rows = host.sh(f"cd /; runuser -u postgres -- timeout 60 psql -h {TRIAL}/socket "
+                       f"-XAtqc {shlex.quote(query)}")
+        page.type(shell(host), "trial remove")
+    assert not host.succeeds(f"test -e {TRIAL}") and not host.pids(f"{TRIAL}/")
+    return rows.splitlines()
 
 
 def was_cloned(node: Host, data: str = DATA) -> bool:

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 from hosts import Host
-from postgresql_manual import (DATA, ON_SITE, PATIENCE_S, VARYING, Site, as_postgres,
-                               configure_pgbackrest, follow, shell, three_nodes, was_cloned)
+from postgresql_manual import (DATA, PATIENCE_S, VARYING, Site, as_postgres, configure_pgbackrest,
+                               follow, shell, three_nodes, try_a_restore, was_cloned)
 from typed_pages import Page
 from waiting import wait_for
 
@@ -53,19 +53,21 @@ def test_a_restore_returns_to_a_point_in_time() -> None:
             assert was_cloned(standby)
 
 
-def try_a_restore(site: Site, node: Host) -> None:
-    with Page("how-to/try-a-postgresql-restore.md", replaced=ON_SITE) as page:
-        for words in "--archive-mode=off", "hot_standby=off", "pg_is_in_recovery":
-            page.type(shell(node), words)
-        rows = node.sh("runuser -u postgres -- psql -p 5499 -XAtc 'TABLE numbers'")
-        assert set(map(int, rows.split())) == site.committed
-        page.type(shell(node), "trial stop")
-
-
 def seed_an_empty_standby(site: Site, node: Host) -> None:
+    """The node still has files in a tablespace that is newer than the backup."""
+    for one in site.nodes:
+        one.sh("install -d -o postgres /srv/space")
+    for query in ("CREATE TABLESPACE space LOCATION '/srv/space'",
+                  "CREATE TABLE far TABLESPACE space AS SELECT 1 AS n"):
+        as_postgres(site.whole()[0], query)
+    wait_for(lambda: node.succeeds("ls /srv/space/PG_*/*/*"), "it has the table", PATIENCE_S)
+    site.commit()
+    site.has_all_rows(f"host={node.address}")
     with Page("how-to/seed-a-postgresql-standby.md", varying=VARYING) as page:
         page.type(shell(node), "group offline")
-        node.sh(f"rm -r {DATA}")
+        # The table gets a second page, as a former primary may have one that no other copy has.
+        node.sh(f"rm -r {DATA}; cd /srv/space/PG_*/*; "
+                "for file in *; do cat $file $file >/tmp/pages; cat /tmp/pages >$file; done")
         site.commit()
         page.type(shell(node), "--type=standby")
         page.type(shell(node), "group online")
@@ -73,6 +75,7 @@ def seed_an_empty_standby(site: Site, node: Host) -> None:
         page.type(shell(node), "holdfast status", repeat=True)
     site.switch_over(node)
     assert not was_cloned(node)
+    assert as_postgres(node, "TABLE far") == "1"
 
 
 @pytest.mark.long
@@ -82,7 +85,7 @@ def test_a_backup_serves_a_trial_a_standby_and_a_new_cluster(tmp_path: Path) -> 
         set_up_and_back_up(site)
         site.switch_over(n2)
         archive_all(n2)
-        try_a_restore(site, n1)
+        assert set(map(int, try_a_restore(n1, "TABLE numbers"))) == site.committed
         seed_an_empty_standby(site, seeded)
 
         archive_all(seeded)
@@ -95,6 +98,8 @@ def test_a_backup_serves_a_trial_a_standby_and_a_new_cluster(tmp_path: Path) -> 
         shutil.copy(tmp_path / "backup.tar", first.path("/tmp"))
         first.sh("tar -C /shared -xf /tmp/backup.tar")
         configure_pgbackrest(new)
+        for node in new.nodes:
+            node.sh("install -d -o postgres /srv/space")
         with Page("how-to/restore-postgresql-on-new-nodes.md", varying=VARYING) as page:
             page.type(shell(first), "pgbackrest")
             page.type(shell(first), "apply /backup")
