@@ -9,7 +9,7 @@
 #include "base/array.h"
 #include "base/text.h"
 
-/* What a copy is, and which copies pass a check. A standby can be both synchronous and not: under a
+/* The kinds of copies that can pass a check. A standby can be both synchronous and not: under a
  * quorum, a commit may wait for it, and may as well succeed without it. */
 enum {
     FOR_PRIMARY = 1 << 0,

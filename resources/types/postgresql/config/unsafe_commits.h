@@ -11,7 +11,7 @@
 #include "resources/types/postgresql/sql.h"
 
 struct unsafe_commit {
-    const char *object;    /* Such as "the subscription orders". */
+    const char *object;    /* The owner of the setting, as "the subscription orders". */
     const char *value;     /* As it was written, such as "off". */
     const char *statement; /* The SQL that makes the object's commits wait. */
     const char *database;  /* Where `statement` must run, as an SQL identifier; NULL: anywhere. */
