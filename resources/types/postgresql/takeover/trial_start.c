@@ -184,34 +184,34 @@ static const char *quote_rule(struct instance *in, const char *path, const char 
 
 /* PostgreSQL names the file of a wrong rule in its message, or in a line that follows it. After a
  * colon, the message may repeat a part of a password. */
-static bool print_wrong_rule(struct instance *in, const char *line, const char *message)
+static bool print_wrong_rule(struct instance *in, const char *line, const char *complaint)
 {
     const char *rules = work_path(in, "pg_hba.conf"), *maps = work_path(in, "pg_ident.conf");
     const char *path = strstr(line, rules) != NULL ? rules : maps;
-    const char *file = strstr(message, " in file \""), *colon = strstr(message, ": ");
-    const char *end = file != NULL ? file : colon != NULL ? colon : strchr(message, '\0');
+    const char *file = strstr(complaint, " in file \""), *colon = strstr(complaint, ": ");
+    const char *end = file != NULL ? file : colon != NULL ? colon : strchr(complaint, '\0');
 
     if (strstr(line, path) == NULL || strstr(line, "line ") == NULL ||
-        strstr(message, "cannot match because") != NULL)
+        strstr(complaint, "cannot match because") != NULL)
         return false;
     finding_print(in, FINDING_OBSTACLE, "%s has a line that cannot be used (%.*s): correct `%s`",
-                  path == rules ? "Access or pg_hba.conf" : "pg_ident.conf", (int)(end - message),
-                  message, quote_rule(in, path, strstr(line, "line ")));
+                  path == rules ? "Access or pg_hba.conf" : "pg_ident.conf", (int)(end - complaint),
+                  complaint, quote_rule(in, path, strstr(line, "line ")));
     return true;
 }
 
 static void print_complaints(struct instance *in, const char *log)
 {
     char *rest = arena_strdup(&in->arena, log);
-    const char *message = "", *fatal = NULL;
+    const char *complaint = "", *fatal = NULL;
     bool has_wrong_rule = false;
 
     for (const char *line = NULL; (line = next_line(&rest)) != NULL;) {
         if (text_starts_with(line, "LOG:  "))
-            message = line + strlen("LOG:  ");
+            complaint = line + strlen("LOG:  ");
         if (text_starts_with(line, "FATAL:  ") && fatal == NULL)
             fatal = line + strlen("FATAL:  ");
-        has_wrong_rule |= print_wrong_rule(in, line, message);
+        has_wrong_rule |= print_wrong_rule(in, line, complaint);
     }
     if (strstr(log, "startup process") != NULL || (has_wrong_rule && fatal != NULL))
         return;
