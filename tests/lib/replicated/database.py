@@ -137,10 +137,8 @@ class Database:
 
     def says(self, node: Host, words: str) -> str:
         """Waits until the node's copy has a notice with these words."""
-        def found() -> str | None:
-            notice = self.notice(node)
-            return notice if words in notice else None
-        return wait_for(found, f"the copy on {node.name} says '{words}'", PATIENCE_S)
+        return wait_for(lambda: self.notice(node), f"the copy on {node.name} says '{words}'",
+                        PATIENCE_S, until=lambda notice: words in notice)
 
     def notice(self, node: Host) -> str:
         shown = self.running()[0].ask("resource", "show", f"server@{node.name}") or {}

@@ -338,8 +338,10 @@ static void replace_archiver(struct instance *in, struct ledger *l, const char *
         if (ledger_owes(&all, f->range.timeline, f->range.first))
             continue;
         ledger_settle(l, f->range);
-        if (f->range.timeline == own.timeline)
+        if (f->range.timeline == own.timeline) {
             wal_files_mark_archived(in, f->name);
+            archive_push_confirm();
+        }
     }
 }
 
@@ -351,6 +353,8 @@ static void finish_replacing_archiver(struct instance *in)
     for (uint64_t begin_ms = clock_boot_ms();
          archive_push_is_running() && elapsed_ms(begin_ms) < FINISH_MS; poll(NULL, 0, POLL_MS))
         replace_archiver(in, &l, NULL);
+    if (l.system != 0)
+        write_ledger(in, &l);
     archive_push_cancel();
     archive.replaces_archiver = false;
 }
@@ -464,9 +468,15 @@ static const char *find_standby_problem(struct instance *in, const struct ledger
 
 /* -------------------------------------------------------------- reconciling */
 
-static bool primary_needs_help(struct instance *in, const struct ledger *l)
+/* Archive owed files for the primary, if it cannot. A command that has begun is seen through either
+ * way: a file that is archived and not noted may be refused when the primary offers it again. */
+static void help_primary(struct instance *in, struct ledger *l, const char *command)
 {
-    return l->needs_help != 0 || !rules_primary_is_running(&in->view);
+    bool is_needed = l->needs_help != 0 || !rules_primary_is_running(&in->view);
+
+    if (is_needed || archive_push_is_running())
+        archive_push_owed(in, l, is_needed ? command : NULL, archive.position);
+    archive.is_helping = (is_needed || archive_push_is_running()) && archive_push_makes_progress();
 }
 
 void archive_reconcile(struct instance *in, uint64_t position)
@@ -496,13 +506,12 @@ void archive_reconcile(struct instance *in, uint64_t position)
     if (is_primary && l.system != 0 && l.timeline == in->database.timeline && archive.is_on)
         archive_watch_backlog(in, &l, archive.progress.waiting);
     archive.is_helping = false;
-    if (l.system != 0 && archive.is_on && archive.command != NULL &&
-        (is_primary || primary_needs_help(in, &l))) {
+    if (l.system != 0 && archive.is_on && archive.command != NULL && is_primary) {
         uint64_t here = archive_push_owed(in, &l, archive.command, position);
 
-        if (is_primary)
-            l.needs_help = here < ledger_count_owed(&l);
-        archive.is_helping = archive_push_makes_progress();
+        l.needs_help = here < ledger_count_owed(&l);
+    } else if (l.system != 0 && archive.is_on && archive.command != NULL) {
+        help_primary(in, &l, archive.command);
     }
     if (strcmp(former, ledger_format(&l, &in->arena)) != 0)
         write_ledger(in, &l);
@@ -516,6 +525,7 @@ void archive_reconcile_stopped(struct instance *in)
     const char *former = ledger_format(&l, &in->arena);
 
     archive.is_helping = false;
+    archive.position = 0;
     if (driver_in_maintenance() || give_up_if_asked(in, &l))
         return;
     tend_spool(in, &l);
@@ -527,14 +537,13 @@ void archive_reconcile_stopped(struct instance *in)
 
     command = command != NULL ? command : instance_read_file(in, work_path(in, COMMAND_FILE));
     if (command != NULL && command[0] != '\0' && l.uses_library == 0) {
-        archive.replaces_archiver |= is_stuck;
-        if (archive.replaces_archiver)
+        if (is_stuck || archive.replaces_archiver) {
             replace_archiver(in, &l, is_stuck ? command : NULL);
-        else if (primary_needs_help(in, &l))
-            archive_push_owed(in, &l, command, 0);
-        archive.replaces_archiver =
-            is_stuck || (archive.replaces_archiver && archive_push_is_running());
-        archive.is_helping = archive_push_makes_progress();
+            archive.replaces_archiver = is_stuck || archive_push_is_running();
+            archive.is_helping = archive_push_makes_progress();
+        } else {
+            help_primary(in, &l, command);
+        }
     }
     if (is_stuck)
         note_last_progress(in, &l);

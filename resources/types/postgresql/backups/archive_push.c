@@ -172,9 +172,14 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
     return files.count;
 }
 
+void archive_push_confirm(void)
+{
+    push.is_archived = false;
+}
+
 bool archive_push_is_running(void)
 {
-    return push.tool.pid != 0;
+    return push.tool.pid != 0 || push.is_archived;
 }
 
 bool archive_push_makes_progress(void)

@@ -11,6 +11,10 @@
  * this copy has that `l` still owes. */
 uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *command,
                            uint64_t position);
+/* Let the next file begin, because the last one has been noted in another way than by the ledger.
+ */
+void archive_push_confirm(void);
+/* Return whether a command runs, or has archived a file that the ledger may still owe. */
 bool archive_push_is_running(void);
 /* Return whether files are being archived with success, so that the work is worth waiting for. */
 bool archive_push_makes_progress(void);
