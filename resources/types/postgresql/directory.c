@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/repairs/kept_files.h"
 #include "resources/types/postgresql/sql.h"
 #include "resources/types/postgresql/tool.h"
 
@@ -300,9 +301,8 @@ const char *directory_read_history(struct instance *in, uint64_t timeline)
     return text != NULL ? text : "";
 }
 
-uint64_t directory_find_wal_end(struct instance *in)
+static uint64_t read_wal_to_its_end(struct instance *in, const char *control)
 {
-    const char *control = directory_run_pg_controldata(in);
     uint64_t timeline = in->database.wal_timeline, bytes = controldata_segment_bytes(control);
     uint64_t start = wal_position_parse(controldata_field(control, "Latest checkpoint location"));
     const char *history = directory_read_history(in, timeline);
@@ -323,12 +323,24 @@ uint64_t directory_find_wal_end(struct instance *in)
                  WAL_READ_MS);
     /* The statistics begin with "WAL statistics between 0/1000028 and 0/1000100:". */
     const char *range = strstr(controldata_field(result.output, "WAL statistics between"), " and ");
-    uint64_t end = range != NULL ? wal_position_parse(range + strlen(" and ")) : 0;
-    bool is_consistent =
-        wal_position_parse(controldata_field(control, "Backup start location")) == 0 &&
-        wal_position_parse(controldata_field(control, "Minimum recovery ending location")) <= end;
 
-    return is_consistent ? end : 0;
+    return range != NULL ? wal_position_parse(range + strlen(" and ")) : 0;
+}
+
+uint64_t directory_find_wal_end(struct instance *in, uint64_t *ret_needed)
+{
+    const char *control = directory_run_pg_controldata(in);
+    uint64_t end = read_wal_to_its_end(in, control);
+    uint64_t needed =
+        wal_position_parse(controldata_field(control, "Minimum recovery ending location"));
+    bool is_on_timeline = strtoull(controldata_field(control, "Min recovery ending loc's timeline"),
+                                   NULL, 10) == in->database.wal_timeline;
+
+    *ret_needed = end != 0 && needed > end && is_on_timeline ? needed : 0;
+    return wal_position_parse(controldata_field(control, "Backup start location")) == 0 &&
+                   needed <= end
+               ? end
+               : 0;
 }
 
 bool directory_wal_ends_before(struct instance *in, uint64_t position)
@@ -391,34 +403,10 @@ bool directory_has_marker(struct instance *in, const char *marker)
     return path_exists(work_path(in, marker));
 }
 
-static const char *move_certificates(struct instance *in, const char *from, const char *to,
-                                     bool overwrites)
-{
-    const char *fault = NULL;
-    glob_t found;
-
-    if (glob(instance_text(in, "%s/*.{crt,key,pem}", from), GLOB_BRACE, NULL, &found) != 0)
-        return NULL;
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        const char *target = instance_text(in, "%s%s", to, strrchr(found.gl_pathv[i], '/'));
-
-        if ((overwrites || !path_exists(target)) && rename(found.gl_pathv[i], target) != 0)
-            fault = file_error(in, "move", found.gl_pathv[i]);
-    }
-    globfree(&found);
-    return fault != NULL || file_sync(to) ? fault : file_error(in, "write", to);
-}
-
 const char *directory_set_marker(struct instance *in, const char *marker, bool is_set)
 {
-    const char *fault = is_set ? write_file(in, work_path(in, marker), "") : NULL;
-
-    /* Keep local certificates aside during pg_rewind: a failed one may leave the primary's. */
-    if (fault == NULL && strcmp(marker, MARKER_REWINDING) == 0)
-        fault = is_set ? move_certificates(in, in->data, in->work, false)
-                       : move_certificates(in, in->work, in->data, true);
-    if (fault != NULL || is_set)
-        return fault;
+    if (is_set)
+        return write_file(in, work_path(in, marker), "");
     if (unlink(work_path(in, marker)) == 0 ? file_sync(in->work) : errno == ENOENT)
         return NULL;
     return file_error(in, "remove", work_path(in, marker));
@@ -559,6 +547,7 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
 
     /* Remove the list of unfinished tablespaces first, so that no cleanup deletes them in use. */
     fault = fault != NULL ? fault : directory_set_marker(in, TABLESPACES_FILE, false);
+    fault = fault != NULL ? fault : kept_files_set_aside(in, false);
     fault = fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, true);
     if (fault != NULL)
         return fault;
@@ -569,7 +558,7 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
     }
     if (rename(work_path(in, "new"), in->data) != 0 || !file_sync(data_parent(in)))
         return file_error(in, "create", in->data);
-    fault = directory_set_marker(in, MARKER_REWINDING, false);
+    fault = kept_files_put_back(in);
     return fault != NULL ? fault : directory_inspect_database(in);
 }
 

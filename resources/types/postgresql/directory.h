@@ -3,8 +3,8 @@
  * Invariant: no data directory is deleted. A new one is made in DATA.holdfast/new, and renamed when
  * it is whole. The one that it replaces becomes DATA.replaced-TIME. While DATA.holdfast/rewinding
  * exists, the data directory counts as empty, and so is neither started nor promoted, unless a
- * backup has been restored into it since. The node's
- * certificates and keys are then in DATA.holdfast, where the primary's cannot overwrite them.
+ * backup has been restored into it since. The node's own files are kept aside meanwhile
+ * (kept_files.h).
  *
  * A function that returns a text returns NULL, or else what is wrong, with the remedy. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_DIRECTORY_H
@@ -29,8 +29,10 @@ const char *controldata_field(const char *control, const char *label);
 /* Return whether the WAL of a stopped primary is known to end before `position`. */
 bool directory_wal_ends_before(struct instance *in, uint64_t position);
 /* Read the WAL of a standby whose server receives none, and get the end of its last whole record.
- * Returns 0 if that is unknown, or if the WAL does not suffice to make the data consistent. */
-uint64_t directory_find_wal_end(struct instance *in);
+ * Returns 0 if that is unknown, or if the WAL does not suffice to make the data consistent. In
+ * the latter case *ret_needed gets the position up to which WAL is needed, if known; otherwise 0.
+ */
+uint64_t directory_find_wal_end(struct instance *in, uint64_t *ret_needed);
 /* Get the text of the history file of `timeline`; "" if there is none. */
 const char *directory_read_history(struct instance *in, uint64_t timeline);
 /* Return whether a backup was restored since the last directory_inspect_database(). */
@@ -42,7 +44,7 @@ bool directory_database_is_gone(struct instance *in);
 
 /* Get the path of `name` in DATA.holdfast. */
 const char *work_path(struct instance *in, const char *name);
-/* Marker files are empty files in DATA.holdfast that outlast a power cut. */
+/* Marker files are files in DATA.holdfast that outlast a power cut. */
 #define MARKER_REWINDING "rewinding"
 #define MARKER_STARTING "starting" /* Exists until a start as the primary has succeeded. */
 bool directory_has_marker(struct instance *in, const char *marker);

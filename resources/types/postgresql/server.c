@@ -26,6 +26,7 @@
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/config/sockets.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/repairs/kept_files.h"
 #include "resources/types/postgresql/tool.h"
 
 enum {
@@ -134,8 +135,8 @@ const char *server_start(struct instance *in, const char *role, const char *cons
     const char *const *argv = NULL;
     const char *fault = server_adopt_running(in);
 
-    if (fault == NULL && directory_has_marker(in, MARKER_REWINDING)) /* Left before a restore. */
-        fault = directory_set_marker(in, MARKER_REWINDING, false);
+    if (fault == NULL) /* A repair may have been interrupted, or replaced by a restore. */
+        fault = kept_files_put_back(in);
     if (fault == NULL && server.pid == 0)
         fault = settings_prepare_start(in, role, &argv);
     if (fault != NULL || argv == NULL)
@@ -201,6 +202,15 @@ bool server_log_shows_divergence(struct instance *in)
 
     read_server_log(tail);
     return strstr(tool_error_line(in, tail), "requested timeline") != NULL;
+}
+
+bool server_log_shows_failed_recovery(void)
+{
+    char tail[PROGRAM_TAIL_BYTES] = "";
+
+    read_server_log(tail);
+    /* The logging collector starts just before the recovery, and gets all later lines. */
+    return strstr(tail, "startup process") != NULL || strstr(tail, "redirecting log") != NULL;
 }
 
 const char *server_diagnose_exit(struct instance *in)

@@ -22,6 +22,9 @@ bool server_exit_is_pending(void);
 const char *server_diagnose_exit(struct instance *in);
 /* Return whether the server exited because its timeline has diverged. Only its log tells. */
 bool server_log_shows_divergence(struct instance *in);
+/* Return whether the server exited in its recovery, and not before, as for a setting or its port.
+ */
+bool server_log_shows_failed_recovery(void);
 /* Return whether the exited postmaster has waited for all of its child processes. */
 bool server_has_exited_cleanly(struct instance *in);
 

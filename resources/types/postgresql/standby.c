@@ -32,9 +32,9 @@ enum {
     PATIENCE_MS = 3000, /* A problem that lasts this long is reported. */
     BUSY_MS = 2000,     /* For this long after a change, the driver polls more often. */
     MUTE_MS = 2000,     /* A server that refuses logins is idle after this long without progress. */
-    ARCHIVE_PATIENCE = 3, /* The archive may fail to help for this many times HangTimeout. */
     LAG_EVERY_MS = 5000,
     LAG_BYTES_MIN = 64 << 10,
+    COMPARED_BYTES = 16 << 20,
 };
 #define OTHER_LINEAGE "the primary has another history, as after a forced promotion or a restore"
 #define SENDER_OPTIONS                                                               \
@@ -75,6 +75,11 @@ static struct {
     bool has_had_source; /* The running server may have been told where to get WAL. */
     uint64_t measured;   /* Where its WAL ends by its files, if it has had no source; 0: unknown. */
     uint64_t measured_ms;
+    /* The data is consistent only at this position, and its WAL ends before it; 0: unknown. */
+    uint64_t needed;
+    uint64_t admitted; /* The primary's timeline, once this copy is known to be in its history. */
+    uint64_t unreached_ms; /* When the copy last had no primary, or got no answer from it. */
+    unsigned failed_recoveries; /* Since the copy last streamed. */
     bool uses_archive;
     bool was_candidate; /* This restored backup could have been chosen as the new database. */
     uint64_t restored, restored_ms; /* How far the archive has brought the replay, and when. */
@@ -162,7 +167,7 @@ static const char *fenced_conf(struct instance *in)
 static const char *connect_upstream(struct instance *in, const char *role)
 {
     standby.has_had_source = true;
-    standby.measured = 0;
+    standby.measured = standby.needed = 0;
     return server_write_role_conf(in, role);
 }
 
@@ -176,15 +181,15 @@ static struct facts measure_mute_server(struct instance *in)
     bool needs_position = !rules_may_follow_primary(&in->view) ||
                           in->database.wal_timeline != in->view.record.timeline;
 
-    if (standby.measured == 0 && needs_position && role_conf_equals(in, fenced_conf(in)) &&
-        elapsed_ms(standby.measured_ms) > MUTE_MS &&
+    if (standby.measured == 0 && standby.needed == 0 && needs_position &&
+        role_conf_equals(in, fenced_conf(in)) && elapsed_ms(standby.measured_ms) > MUTE_MS &&
         (server_is_recovering() ? server_unresponsive_ms(in) > MUTE_MS
                                 : server_lock_advice() != NULL) &&
         !driver_in_maintenance()) {
         if (standby.has_had_source)
             repair_begin(in, REPAIR_RESTART, "it refuses logins, and must report its position");
         else
-            standby.measured = directory_find_wal_end(in);
+            standby.measured = directory_find_wal_end(in, &standby.needed);
         standby.measured_ms = clock_boot_ms();
     }
     return (struct facts){.is_measured = standby.measured != 0,
@@ -198,6 +203,7 @@ static const char *stop_receiving_wal(struct instance *in)
     const char *role = fenced_conf(in);
     const struct facts *f = &standby.facts;
 
+    standby.admitted = 0;
     if (!role_conf_equals(in, role)) {
         standby.alerted = 0;
         standby.cut_ms = clock_boot_ms();
@@ -243,6 +249,7 @@ static const char *stop_wal_and_report_position(struct instance *in)
     const char *fault = NULL;
 
     sql_close(&standby.probe);
+    standby.unreached_ms = clock_boot_ms();
     snprintf(standby.last_error, sizeof standby.last_error, "see the server's log");
     if (ensure_wal_receiver_stopped(in, &fault)) {
         in->report.fenced = in->view.record.version;
@@ -317,19 +324,68 @@ static const struct session *probe_primary(struct instance *in)
                  : s->error);
     if (outcome == SQL_DONE && !sql_is_true(s, 0, "in_recovery"))
         return s;
+    standby.unreached_ms = clock_boot_ms();
     if (outcome != SQL_SILENT) /* Disconnect: the primary may change before the next probe. */
         sql_close(s);
     return NULL;
 }
 
-/* Return whether WAL replay has stood still over several answered probes of the primary. A primary
- * whose disk was restored while no standby ran has written different WAL on the same timeline. */
+/* Return whether WAL replay has stood still over several answered probes of the primary. */
 static bool replay_is_stuck(void)
 {
     standby.stuck_probes =
         standby.facts.replayed == standby.stuck_at ? standby.stuck_probes + 1 : 0;
     standby.stuck_at = standby.facts.replayed;
     return standby.stuck_probes > STUCK_PROBES;
+}
+
+/* Return whether the primary has the same bytes as this standby before the end of its replay. A
+ * primary whose disk was restored while no standby ran has other WAL on the same timeline. Any other
+ * obstacle to streaming, such as a missing slot, would stop a clone from streaming, too. */
+static bool wal_matches_primary(struct instance *in)
+{
+    const struct facts *f = &standby.facts;
+
+    if (!f->are_known || f->replayed == 0)
+        return false;
+    uint64_t last = f->replayed - 1, end = last % f->segment_bytes + 1;
+    const char *query = instance_text(
+        in,
+        "SELECT sha256(pg_read_binary_file('pg_wal/%08" PRIX64 "%08" PRIX64 "%08" PRIX64
+        "', %" PRIu64 ", %" PRIu64 ", true)) AS digest",
+        in->database.wal_timeline, last >> 32, (last & UINT32_MAX) / f->segment_bytes,
+        end - MIN(end, COMPARED_BYTES), MIN(end, COMPARED_BYTES));
+    const struct session *own = server_query(in, query);
+
+    if (own == NULL || sql_run(&standby.probe, "", query, PROBE_MS) != SQL_DONE)
+        return true; /* The next probe decides. */
+    return sql_text(own, 0, "digest")[0] != '\0' &&
+           strcmp(sql_text(own, 0, "digest"), sql_text(&standby.probe, 0, "digest")) == 0;
+}
+
+static void rewind_or_clone(struct instance *in, const char *why)
+{
+    if (in->database.wal_timeline < in->view.record.first_timeline)
+        repair_begin(in, REPAIR_CLONE,
+                     "it has WAL from before the cluster's record, which the "
+                     "primary does not have");
+    else if (in->database.lineage != in->view.record.lineage)
+        repair_begin(in, REPAIR_CLONE, OTHER_LINEAGE);
+    else
+        repair_begin(in, REPAIR_REWIND, why);
+}
+
+/* Return whether WAL that ends at `position` is in the history that the probe `s` has fetched. If so,
+ * the copy may connect: invariant 4 of rules.h. Ends the probe. */
+static bool admit_to_history(struct instance *in, const struct session *s, uint64_t position)
+{
+    const char *history = sql_text(s, 0, "history");
+    bool is_on_history = rules_wal_is_in_history(history, in->database.wal_timeline, position);
+
+    if (is_on_history)
+        standby.admitted = in->view.record.timeline;
+    sql_close(&standby.probe);
+    return is_on_history;
 }
 
 /* Follow the primary from an older timeline, once it is known where this copy's WAL ends. */
@@ -341,18 +397,9 @@ static const char *follow_new_timeline(struct instance *in, const char *role)
     if (!ensure_wal_receiver_stopped(in, &fault) || !standby.facts.is_idle ||
         (s = probe_primary(in)) == NULL)
         return fault;
-    bool is_on_history = rules_wal_is_in_history(sql_text(s, 0, "history"),
-                                                 in->database.wal_timeline, standby.facts.replayed);
-
-    sql_close(&standby.probe);
-    if (is_on_history)
+    if (admit_to_history(in, s, standby.facts.replayed))
         return connect_upstream(in, role);
-    if (in->database.wal_timeline < in->view.record.first_timeline)
-        repair_begin(in, REPAIR_CLONE,
-                     "it has WAL from before the cluster's record, which the "
-                     "primary does not have");
-    else
-        repair_begin(in, REPAIR_REWIND, "the standby has WAL that the primary does not have");
+    rewind_or_clone(in, "the standby has WAL that the primary does not have");
     return NULL;
 }
 
@@ -371,11 +418,11 @@ static bool begin_using_archive(struct instance *in, const char *why)
 static void catch_up_without_primary(struct instance *in)
 {
     static const char why[] = "the primary no longer has the WAL that it lacks";
-    uint64_t patience_ms =
-        (uint64_t)ARCHIVE_PATIENCE * instance_get_numeric_property(in, "HangTimeout");
+    uint64_t patience_ms = repair_archive_patience_ms(in);
 
-    if (standby.facts.replayed != standby.restored)
+    if (standby.facts.replayed != standby.restored || standby.facts.is_paused)
         standby.restored_ms = clock_boot_ms();
+    standby.restored_ms = MAX(standby.restored_ms, standby.unreached_ms);
     standby.restored = standby.facts.replayed;
     snprintf(standby.last_error, sizeof standby.last_error, "%s", why);
     if (!begin_using_archive(in, why) &&
@@ -386,19 +433,49 @@ static void catch_up_without_primary(struct instance *in)
                  "%s, so it fetches that with restore_command", why);
 }
 
+static bool is_admitted(const struct instance *in)
+{
+    return in->database.wal_timeline == in->view.record.timeline ||
+           standby.admitted == in->view.record.timeline;
+}
+
+/* Return whether the recovery has stood still for too long, although the primary has answered. */
+static bool recovery_is_starved(struct instance *in)
+{
+    uint64_t patience_ms = standby.uses_archive ? repair_archive_patience_ms(in)
+                                                : instance_get_numeric_property(in, "HangTimeout");
+
+    return MIN(server_unresponsive_ms(in), elapsed_ms(standby.unreached_ms)) > patience_ms;
+}
+
 /* Help a server that refuses logins because its data is not consistent yet, as after a rewind or a
  * restore. Returns whether nothing else is to be done for it now. */
 static bool tend_inconsistent_server(struct instance *in, const char **ret_fault)
 {
+    static const char why[] = "its recovery does not reach a consistent state";
+
     if (!server_is_recovering() || standby.facts.is_measured)
         return false;
+    const struct session *s = server_unresponsive_ms(in) > MUTE_MS ? probe_primary(in) : NULL;
+
     if (server_unresponsive_ms(in) > PATIENCE_MS + MUTE_MS)
         begin_using_archive(in, "its recovery needs more WAL to reach a consistent state");
-    if (server_unresponsive_ms(in) > instance_get_numeric_property(in, "HangTimeout")) {
-        repair_begin(in, REPAIR_REWIND, "its recovery does not reach a consistent state");
+    /* pg_rewind cannot undo pages whose WAL this copy has never received. */
+    if (s != NULL && standby.needed != 0 && !is_admitted(in) &&
+        !admit_to_history(in, s, standby.needed)) {
+        repair_begin(in, REPAIR_CLONE, "it has pages from a primary whose WAL is lost");
         return true;
     }
-    if (!standby.uses_archive || in->database.wal_timeline == in->view.record.timeline)
+    if (s != NULL)
+        sql_close(&standby.probe);
+    if (s != NULL && recovery_is_starved(in)) {
+        if (is_admitted(in))
+            repair_begin(in, REPAIR_CLONE, why);
+        else
+            rewind_or_clone(in, why);
+        return true;
+    }
+    if (!standby.uses_archive || is_admitted(in) || standby.needed != 0)
         return false;
     /* A copy connects to the primary only once its position is known: invariant 4 of rules.h. */
     *ret_fault =
@@ -421,12 +498,11 @@ static const char *follow_primary(struct instance *in)
     const char *role = build_streaming_conf(in, &in->view.copies[in->view.record.primary], true);
 
     if (!role_conf_equals(in, role))
-        return in->database.wal_timeline != in->view.record.timeline ? follow_new_timeline(in, role)
-                                                                     : connect_upstream(in, role);
+        return is_admitted(in) ? connect_upstream(in, role) : follow_new_timeline(in, role);
     if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS && (s = probe_primary(in)) != NULL) {
         if (next_needed_segment() != 0 && sql_is_true(s, 0, "is_removed"))
             catch_up_without_primary(in);
-        else if (f->is_idle && replay_is_stuck())
+        else if (f->is_idle && replay_is_stuck() && !wal_matches_primary(in))
             repair_begin(in, REPAIR_CLONE, "the standby's WAL does not match the primary's WAL");
         sql_close(&standby.probe);
     }
@@ -528,9 +604,9 @@ static const char *start_standby(struct instance *in)
     archive_forget_waiting_files(in, false);
     in->is_behind = false;
     in->is_busy = true;
-    standby.cut_ms = standby.well_ms = clock_boot_ms();
+    standby.cut_ms = standby.well_ms = standby.unreached_ms = clock_boot_ms();
     standby.has_had_source = standby.uses_archive = standby.was_candidate = false;
-    standby.measured = 0;
+    standby.measured = standby.needed = standby.admitted = 0;
     return server_start(in, fenced_conf(in), NULL);
 }
 
@@ -554,6 +630,7 @@ static const char *reconcile_running_standby(struct instance *in, const struct c
     if (f->streams) {
         in->report.refused = 0;
         standby.uses_archive = false;
+        standby.stuck_probes = standby.failed_recoveries = 0;
         sql_close(&standby.probe);
         repair_reset_on_streaming();
     }
@@ -581,6 +658,8 @@ static const char *reconcile_stopped_copy(struct instance *in)
     const struct record *r = &in->view.record;
     const char *fault = directory_was_restored(in) ? directory_inspect_database(in) : NULL;
 
+    if (in->database.system == 0)
+        repair_examine_leftover(in);
     if (fault == NULL && may_adopt_lineage(in))
         fault = adopt_lineage(in);
     if (fault != NULL)
@@ -616,6 +695,24 @@ static const char *reconcile_stopped_copy(struct instance *in)
     return driver_in_maintenance() ? NULL : start_standby(in);
 }
 
+/* A repair helps a server only if the data has made it exit. One exit does not show that. */
+static const char *handle_server_exit(struct instance *in)
+{
+    static const char why[] = "the server does not start on the new timeline";
+    bool has_diverged = server_log_shows_divergence(in);
+    bool blames_rewind = repair_rewind_is_unverified() && server_log_shows_failed_recovery() &&
+                         !directory_is_full(in);
+    const char *cause = server_diagnose_exit(in);
+
+    if (!(has_diverged || blames_rewind) || !rules_primary_is_running(&in->view))
+        return instance_text(in, "the standby has exited: %s", cause);
+    if (has_diverged)
+        rewind_or_clone(in, why);
+    else if (standby.failed_recoveries++ > 0)
+        repair_begin(in, REPAIR_CLONE, why);
+    return NULL;
+}
+
 static const char *reconcile_standby(struct instance *in, const struct copy *source)
 {
     standby.facts = (struct facts){0};
@@ -623,16 +720,8 @@ static const char *reconcile_standby(struct instance *in, const struct copy *sou
         standby.well_ms = clock_boot_ms();
         return NULL;
     }
-    if (server_is_tracked() && server_has_exited(0)) {
-        bool has_diverged = server_log_shows_divergence(in);
-        const char *why = server_diagnose_exit(in);
-
-        if (!(has_diverged || repair_rewind_is_unverified()) ||
-            !rules_primary_is_running(&in->view))
-            return instance_text(in, "the standby has exited: %s", why);
-        repair_begin(in, REPAIR_CLONE, "the server does not start on the new timeline");
-        return NULL;
-    }
+    if (server_is_tracked() && server_has_exited(0))
+        return handle_server_exit(in);
     return server_is_tracked() ? reconcile_running_standby(in, source) : reconcile_stopped_copy(in);
 }
 

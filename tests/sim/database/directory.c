@@ -59,9 +59,10 @@ const char *directory_read_history(struct instance *in, uint64_t timeline)
     return text;
 }
 
-uint64_t directory_find_wal_end(struct instance *in)
+uint64_t directory_find_wal_end(struct instance *in, uint64_t *ret_needed)
 {
     (void)in;
+    *ret_needed = 0;
     process_hesitate();
     return (uint64_t)world.current->data.length * RECORD_BYTES;
 }
@@ -111,6 +112,7 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
     process_hesitate();
     if (!as_standby)
         oracle_on_creation(n);
+    n->is_half_rewound = false;
     for (unsigned i = 0; i < n->data.length; i++)
         world.records[n->data.wal[i]].is_set_aside = true;
     n->data = n->new_data;
@@ -133,7 +135,8 @@ void tool_start(struct instance *in, struct tool *t, const char *const *argv)
 {
     struct node *n = world.current;
 
-    (void)in;
+    if (strcmp(argv[0], "pg_basebackup") == 0)
+        oracle_on_clone(n, &in->view.record);
     t->pid = ++world.last_pid;
     n->driver.tool = argv[0];
     n->driver.tool_end_ms = world.now_ms + delay_ms(300, 3000);
@@ -148,6 +151,7 @@ static void rewind_to(struct node *n, const struct directory *source)
         return; /* pg_rewind finds nothing to do. */
     oracle_on_rewind(n, source);
     n->data = *source;
+    n->is_rewound = true;
 }
 
 /* Returns whether the tool has succeeded. */

@@ -3,6 +3,7 @@
  * - The record's primary has every acknowledged commit.
  * - No rewind destroys the last copy of one.
  * - No second database is created.
+ * - No copy is cloned needlessly.
  * - Each acknowledged commit is on a quorum of the record's standbys. If one is not, the nodes that
  *   have it lose power, so that the history shows the loss.
  * - After the healing commits go on, and each copy could take over.
@@ -133,6 +134,13 @@ void oracle_on_rewind(const struct node *n, const struct directory *source)
             fail("the rewind of %s destroys the last copy of the acknowledged commit %u of "
                  "timeline %u",
                  n->name, world.records[r].index + 1, world.records[r].timeline);
+}
+
+void oracle_on_clone(const struct node *n, const struct record *record)
+{
+    if (n->data.system != 0 && !n->is_half_rewound && n->data.lineage == record->lineage &&
+        world.records[n->data.wal[n->data.length - 1]].timeline >= record->first_timeline)
+        fail("%s is cloned, although it could follow the primary or be rewound", n->name);
 }
 
 void oracle_on_creation(const struct node *n)

@@ -122,6 +122,7 @@ const char *sql_text(const struct session *s, int row, const char *column)
     COLUMN("application_name", r->senders[row].name);
     COLUMN("flush_lsn", position_text(r->senders[row].flushed));
     COLUMN("history", r->history);
+    COLUMN("digest", "the model's WAL is never rewritten");
     fail("tests/sim/database/server.c lacks the column %s", column);
 }
 

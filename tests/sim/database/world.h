@@ -107,6 +107,7 @@ struct node {
     char role_text[512];
     struct role role;
     bool is_marked_rewinding, is_marked_starting;
+    bool is_rewound, is_half_rewound; /* What the last pg_rewind has done. */
 
     /* The machine. Each time is 0 if nothing is planned. */
     bool has_power, has_lease;
@@ -237,6 +238,8 @@ void oracle_on_record(const struct record *former);
 void oracle_on_acknowledgement(const struct node *n, unsigned record);
 void oracle_on_primary(const struct node *n);
 void oracle_on_rewind(const struct node *n, const struct directory *source);
+/* A clone begins, while its driver sees `record`. */
+void oracle_on_clone(const struct node *n, const struct record *record);
 void oracle_on_creation(const struct node *n);
 /* Return whether the record is from before a forced recovery. */
 bool oracle_record_is_outdated(void);

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/repairs/kept_files.h"
 
 const char *conninfo_quote(struct instance *in, const char *value)
 {
@@ -44,7 +45,7 @@ const char *conninfo_for_hosts(struct instance *in, const char *hosts, const cha
         if (is_path && value[0] != '/' && value[0] != '\0' && strcmp(value, "system") != 0)
             value = instance_text(in, "%s/%s", in->data, value);
         text = instance_text(in, "%s %.*s=%s", text, (int)strcspn(*item, "="), *item,
-                             conninfo_quote(in, value));
+                             conninfo_quote(in, is_path ? kept_files_locate(in, value) : value));
     }
     return text;
 }

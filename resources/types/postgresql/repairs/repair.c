@@ -11,6 +11,8 @@
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
+#include "resources/types/postgresql/repairs/kept_files.h"
+#include "resources/types/postgresql/repairs/rewind.h"
 #include "resources/types/postgresql/repairs/space.h"
 #include "resources/types/postgresql/server.h"
 #include "resources/types/postgresql/tablespaces.h"
@@ -20,8 +22,10 @@ enum {
     NETWORK_MS = 20000,
     AGAIN_MS = 1000,
     AGAIN_MS_MAX = 300000,
-    MEASURE_AGAIN_MS_MAX = 30000,
+    CHEAP_AGAIN_MS_MAX = 30000, /* For an attempt that has copied nothing. */
     PROGRESS_STEP = 5,
+    ARCHIVE_PATIENCE = 3, /* The archive may fail to help for this many times HangTimeout. */
+    REFUSALS_MAX = 3,
     CLONES_MAX = 2
 };
 
@@ -41,10 +45,14 @@ static struct {
     enum repair kind;
     enum phase phase;
     struct tool tool;
-    uint64_t since_ms; /* When the server's stop began, or the repair last failed. */
+    uint64_t since_ms; /* When the repair last failed. */
     uint64_t again_ms;
-    bool has_rewound;
-    unsigned clones; /* Base backups of `lineage` taken since the standby last streamed. */
+    uint64_t timeline; /* The primary's timeline when the repair began. */
+    uint64_t rewound;  /* The timeline to which the copy was rewound since it streamed; 0: none. */
+    unsigned refusals; /* Rewinds with REWIND_REFUSED since the copy last streamed. */
+    uint64_t refused_ms; /* When the first of them failed. */
+    bool is_examined;    /* This driver knows what has become of the last rewind. */
+    unsigned clones;     /* Base backups of `lineage` taken since the standby last streamed. */
     uint64_t lineage;
     char why[DRIVER_TEXT_BYTES / 4], failure[DRIVER_TEXT_BYTES];
 } repair;
@@ -67,6 +75,12 @@ static void fail_repair(const char *what, const char *why)
     repair.again_ms = MIN(MAX(2 * repair.again_ms, AGAIN_MS), AGAIN_MS_MAX);
 }
 
+static void fail_cheaply(const char *what, const char *why)
+{
+    fail_repair(what, why);
+    repair.again_ms = MIN(repair.again_ms, CHEAP_AGAIN_MS_MAX);
+}
+
 static const char *primary_conninfo(struct instance *in)
 {
     return instance_text(
@@ -80,7 +94,7 @@ static void stop_server(void)
 
     driver_log("%s this copy, because %s", verbs[repair.kind], repair.why);
     repair.phase = PHASE_STOP;
-    repair.since_ms = clock_boot_ms();
+    server_reset_idle_time();
     server_signal(SIGINT);
 }
 
@@ -132,19 +146,22 @@ static const char *const *archive_options_for_rewind(struct instance *in)
 
 static void start_pg_rewind(struct instance *in)
 {
-    const char *fault = directory_set_marker(in, MARKER_REWINDING, true);
+    const char *const *options = archive_options_for_rewind(in);
+    const char *fault = rewind_prepare(in, primary_conninfo(in));
 
     if (fault != NULL) {
-        fail_repair("the rewind", fault);
+        fail_cheaply("the rewind", fault);
         return;
     }
-    repair.has_rewound = true;
+    repair.phase = PHASE_REWIND;
     /* Skip pg_rewind's crash recovery, which would write new WAL on the old timeline. */
-    start_repair_phase(in, PHASE_REWIND,
-                       argv_join(in,
-                                 ARGV("pg_rewind", "--no-ensure-shutdown", "--target-pgdata",
-                                      in->data, "--source-server", primary_conninfo(in)),
-                                 archive_options_for_rewind(in)));
+    rewind_start(
+        in, &repair.tool,
+        argv_join(in,
+                  ARGV("pg_rewind", "--no-ensure-shutdown", "--progress", "--target-pgdata",
+                       in->data, "--source-server", primary_conninfo(in)),
+                  options));
+    holds_record_program(in->d->holds, MAX(repair.tool.pid, 0));
 }
 
 static void finish_repair(struct instance *in, const char *what, const char *fault)
@@ -161,10 +178,48 @@ static void finish_repair(struct instance *in, const char *what, const char *fau
     driver_log("%s has finished", what);
 }
 
+static void complete_rewind(struct instance *in)
+{
+    const char *fault = directory_make_standby(in);
+
+    if (fault == NULL)
+        archive_forget_waiting_files(in, true);
+    repair.rewound = repair.timeline;
+    repair.refusals = 0;
+    finish_repair(in, "the rewind", fault != NULL ? fault : kept_files_put_back(in));
+}
+
+/* Go on by what pg_rewind has done to the directory. `fault` is NULL if it has reported success. */
+static void finish_rewind(struct instance *in, const char *fault)
+{
+    enum rewind_outcome outcome = rewind_examine(in, fault == NULL);
+
+    repair.is_examined = true;
+    if (outcome == REWIND_DONE) {
+        complete_rewind(in);
+        return;
+    }
+    const char *stuck = outcome != REWIND_HALF_DONE ? kept_files_put_back(in) : NULL;
+
+    directory_inspect_database(in);
+    if (outcome == REWIND_HALF_DONE) {
+        repair.phase = PHASE_NONE;
+        repair.failure[0] = '\0';
+        driver_log("the data directory is partly overwritten, so it must be cloned: %s",
+                   fault != NULL ? fault : "pg_rewind has left no backup_label");
+        return;
+    }
+    if (outcome == REWIND_REFUSED && repair.refusals++ == 0)
+        repair.refused_ms = clock_boot_ms();
+    fault = fault != NULL ? fault : "pg_rewind has found nothing to do";
+    fail_cheaply("the rewind", stuck != NULL ? stuck : fault);
+}
+
 /* A clone that has failed may have filled the disk, so its files go at once. */
 static void finish_clone(struct instance *in, const char *fault)
 {
-    repair.has_rewound = false;
+    if (fault == NULL)
+        repair.rewound = repair.refusals = 0;
     repair.clones += fault == NULL;
     finish_repair(in, "the clone", fault != NULL ? fault : directory_install_new_data(in, true));
     const char *const *discard = fault != NULL ? directory_discard_command(in) : NULL;
@@ -182,25 +237,28 @@ static void finish_measurement(struct instance *in, const struct tool_result *re
         stop_server();
         return;
     }
-    fail_repair(instance_text(in, "the clone (%s)", repair.why), shortage);
-    repair.again_ms = MIN(repair.again_ms, MEASURE_AGAIN_MS_MAX);
+    fail_cheaply(instance_text(in, "the clone (%s)", repair.why), shortage);
+}
+
+/* The next primary may call for another repair, or for none. After a forced promotion, a rewind
+ * would even destroy commits: invariant 6 of rules.h. */
+static bool source_is_unchanged(const struct instance *in)
+{
+    return rules_primary_is_running(&in->view) && in->view.record.timeline == repair.timeline &&
+           in->view.record.lineage == repair.lineage;
 }
 
 /* Take the next repair step, now that the server has stopped or the repair tool has exited. */
 static void advance_repair(struct instance *in, const char *fault)
 {
     if (repair.phase == PHASE_REWIND) {
-        fault = fault != NULL ? fault : directory_make_standby(in);
-        if (fault == NULL)
-            archive_forget_waiting_files(in, true);
-        finish_repair(in, "the rewind",
-                      fault != NULL ? fault : directory_set_marker(in, MARKER_REWINDING, false));
+        finish_rewind(in, fault);
     } else if (repair.phase == PHASE_CLONE) {
         finish_clone(in, fault);
     } else if (fault != NULL && repair.phase != PHASE_ABANDON) {
-        fail_repair(repair.kind == REPAIR_CLONE ? "the clone" : "the rewind", fault);
+        fail_cheaply(repair.kind == REPAIR_CLONE ? "the clone" : "the rewind", fault);
     } else if (repair.phase == PHASE_ABANDON || repair.kind == REPAIR_RESTART ||
-               !rules_primary_is_running(&in->view)) {
+               !source_is_unchanged(in)) {
         repair.phase = PHASE_NONE;
     } else if (repair.phase == PHASE_DISCARD) {
         measure_primary(in);
@@ -213,6 +271,28 @@ static void advance_repair(struct instance *in, const char *fault)
     } else {
         start_pg_rewind(in);
     }
+}
+
+/* Return whether no further rewind can be expected to help. pg_rewind may need the archive. */
+static bool rewinds_are_exhausted(struct instance *in)
+{
+    return repair.rewound == in->view.record.timeline ||
+           (repair.refusals >= REFUSALS_MAX &&
+            (settings_restore_command(in)[0] == '\0' ||
+             elapsed_ms(repair.refused_ms) > repair_archive_patience_ms(in)));
+}
+
+uint64_t repair_archive_patience_ms(const struct instance *in)
+{
+    return (uint64_t)ARCHIVE_PATIENCE * instance_get_numeric_property(in, "HangTimeout");
+}
+
+void repair_examine_leftover(struct instance *in)
+{
+    if (repair.is_examined || !directory_has_marker(in, MARKER_REWINDING))
+        return;
+    repair.timeline = 0;
+    finish_rewind(in, "it was interrupted");
 }
 
 void repair_begin(struct instance *in, enum repair kind, const char *why)
@@ -236,7 +316,8 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
         snprintf(repair.failure, sizeof repair.failure, "%s", obstacle);
         return;
     }
-    repair.kind = kind == REPAIR_REWIND && repair.has_rewound ? REPAIR_CLONE : kind;
+    repair.timeline = in->view.record.timeline;
+    repair.kind = kind == REPAIR_REWIND && rewinds_are_exhausted(in) ? REPAIR_CLONE : kind;
     snprintf(repair.why, sizeof repair.why, "%s", why);
     if (repair.kind == REPAIR_CLONE)
         prepare_clone(in);
@@ -245,7 +326,7 @@ void repair_begin(struct instance *in, enum repair kind, const char *why)
     repair_poll_progress(in);
 }
 
-/* pg_basebackup prints lines such as "1024/4096 kB (25%), 0/1 tablespace". */
+/* pg_basebackup and pg_rewind print lines such as "1024/4096 kB (25%), 0/1 tablespace". */
 static void parse_basebackup_progress(struct instance *in, const char *output)
 {
     const char *last = NULL;
@@ -266,8 +347,8 @@ bool repair_poll_progress(struct instance *in)
     if (repair.phase == PHASE_STOP) {
         if (server_has_exited(0))
             advance_repair(in, NULL);
-        else if (elapsed_ms(repair.since_ms) > instance_get_numeric_property(in, "HangTimeout"))
-            server_signal(SIGQUIT);
+        else if (server_stalled_ms(in) > instance_get_numeric_property(in, "HangTimeout"))
+            server_signal(SIGQUIT); /* Not sooner: pg_rewind needs a clean shutdown. */
     } else if (tool_exited(in, &repair.tool, 0, &result)) {
         holds_record_program(in->d->holds, 0);
         if (repair.phase == PHASE_MEASURE)
@@ -300,13 +381,12 @@ const char *repair_last_error(void)
 
 bool repair_rewind_is_unverified(void)
 {
-    return repair.has_rewound;
+    return repair.rewound != 0;
 }
 
 void repair_reset_on_streaming(void)
 {
-    repair.has_rewound = false;
-    repair.clones = 0;
+    repair.rewound = repair.refusals = repair.clones = 0;
     repair.again_ms = 0;
     repair.failure[0] = '\0';
 }
@@ -316,4 +396,5 @@ void repair_cancel(struct instance *in)
     tool_kill(&repair.tool);
     holds_record_program(in->d->holds, 0);
     repair.phase = PHASE_NONE;
+    repair.is_examined = false;
 }

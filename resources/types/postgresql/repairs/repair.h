@@ -9,9 +9,15 @@
 
 enum repair { REPAIR_RESTART, REPAIR_REWIND, REPAIR_CLONE };
 
-/* Begin a restart, pg_rewind or base backup, unless one failed recently. `why` is logged. A second
- * rewind in a row becomes a base backup. All but a restart need a running primary. */
+/* Begin a restart, pg_rewind or base backup, unless one failed recently. `why` is logged. A rewind
+ * becomes a base backup if one to the same timeline has not helped, or if pg_rewind keeps failing
+ * while its source is available. All but a restart need a running primary. */
 void repair_begin(struct instance *in, enum repair kind, const char *why);
+/* For a copy without usable data: get the data back if a former driver's rewind had changed
+ * nothing, or had finished. Updates `in->database`. */
+void repair_examine_leftover(struct instance *in);
+/* Get for how long the archive may fail to help before a copy is cloned. */
+uint64_t repair_archive_patience_ms(const struct instance *in);
 /* Advance and report a restart, rewind or clone; false if none runs. Leaves the server stopped. */
 bool repair_poll_progress(struct instance *in);
 /* Get why the last restart, rewind or clone failed; NULL if it did not. */
