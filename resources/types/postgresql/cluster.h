@@ -8,6 +8,7 @@
  *   wal-archive-NAME      of the cluster: the WAL that the archive lacks (archive_ledger.h)
  *   accept-archive-gap-NAME  of the cluster, from the operator: gives that WAL up
  *   served-NAME           of the cluster: what clients meet at the primary (served/profile.h)
+ *   timeline-taken-NAME   of the cluster: the number that promotions skip (timelines.h)
  *   copy-NAME             of a node: its instance's status
  *   master-NAME           of a node: its promotion score
  *   accept-loss-NAME      of a node, from the operator: forces a promotion
@@ -25,6 +26,7 @@
 #define SERVED_PREFIX "served-"
 #define NEEDED_PREFIX "wal-needed-"
 #define ARCHIVE_PREFIX "wal-archive-"
+#define TAKEN_PREFIX "timeline-taken-"
 
 /* Reload cluster state and properties from the local holdfastd, and empty `in->arena`. Returns
  * false if they are unavailable now; `in->view` is then empty. */

@@ -15,6 +15,7 @@
 
 #include "base/file.h"
 #include "base/format/shell_quote.h"
+#include "resources/types/postgresql/backups/timelines.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/repairs/kept_files.h"
 #include "resources/types/postgresql/sql.h"
@@ -211,8 +212,9 @@ void directory_refresh_state(struct instance *in)
         char *rest = NULL;
         uint64_t timeline = strtoull(e->d_name, &rest, 16);
 
-        if (strcmp(rest, ".history") == 0)
-            in->database.timeline = MAX(in->database.timeline, timeline);
+        if (strcmp(rest, ".history") == 0 && timeline > in->database.timeline &&
+            !timeline_is_placeholder(in, timeline))
+            in->database.timeline = timeline;
         if (*rest == '\0' && rest - e->d_name == SEGMENT_NAME_LENGTH) {
             char digits[] = "00000000";
 
@@ -222,6 +224,9 @@ void directory_refresh_state(struct instance *in)
     }
     if (dir != NULL)
         closedir(dir);
+    in->database.skipped = 0;
+    while (timeline_is_placeholder(in, in->database.timeline - in->database.skipped - 1))
+        in->database.skipped++;
     /* An interrupted promotion can leave a segment of a timeline that never began. */
     in->database.wal_timeline = MIN(in->database.wal_timeline, in->database.timeline);
     in->database.is_standby = path_exists(data_path(in, "standby.signal"));

@@ -21,6 +21,7 @@ struct database {
     /* The timeline of the newest WAL segment. If it is older than `timeline`, the copy may have
      * diverged: a WAL receiver fetches the history of whichever primary it reaches. */
     uint64_t wal_timeline;
+    uint64_t skipped; /* How many numbers just before `timeline` were skipped: timelines.h. */
     bool is_standby;
     bool is_restored; /* The directory is a backup that has not been recovered, and no standby. */
     bool is_prepared; /* The restored backup asks for a recovery from the archive. */

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/param.h>
@@ -10,6 +11,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/backups/timelines.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/config/settings.h"
@@ -258,6 +260,16 @@ static const char *wait_until_primary(struct instance *in)
     return NULL;
 }
 
+/* Have the new timeline skip the numbers that are taken. Returns the options for a start. */
+static const char *const *skip_taken_timelines(struct instance *in)
+{
+    uint64_t last = timelines_last_taken(in);
+    const char *own = instance_text(in, "recovery_target_timeline=%" PRIu64, in->database.timeline);
+
+    timelines_skip(in, last, "");
+    return last > in->database.timeline ? argv_join(in, ARGV("-c"), ARGV(own)) : NULL;
+}
+
 static const char *become_primary(struct instance *in)
 {
     const struct record r = in->view.record;
@@ -267,6 +279,8 @@ static const char *become_primary(struct instance *in)
         in->database.is_restored ||
         (in->database.lineage != r.lineage &&
          !rules_may_adopt_lineage(&in->view, in->database.lineage, in->database.timeline));
+    bool begins_timeline = (in->database.is_standby || begins_lineage) && !in->database.is_prepared;
+    const char *const *options = begins_timeline ? skip_taken_timelines(in) : NULL;
     const char *fault = archive_hold(in, r.handover.timeline != 0);
 
     /* Ignore a failure to write the marker: a full disk must not prevent recovery in place. */
@@ -280,8 +294,8 @@ static const char *become_primary(struct instance *in)
         fault =
             begins_lineage ? recovery_start_server(in, role) : directory_set_lineage(in, r.lineage);
     if (fault == NULL && !begins_lineage)
-        fault =
-            server_is_tracked() ? server_write_role_conf(in, role) : server_start(in, role, NULL);
+        fault = server_is_tracked() ? server_write_role_conf(in, role)
+                                    : server_start(in, role, options);
     if (fault != NULL)
         return fault;
     role = arena_strdup(&in->d->call, role); /* The wait empties the instance's arena. */

@@ -24,8 +24,10 @@ static void update_status_from_database(struct instance *in)
     in->report.system = in->database.system;
     in->report.lineage = in->database.lineage;
     in->report.timeline = in->database.timeline;
+    in->report.skipped = in->database.skipped;
     /* Invariant 4 of rules.h. A recorded standby has passed it, and a promotion may need it. */
-    if (!is_recorded && in->database.wal_timeline + 1 < in->database.timeline)
+    if (!is_recorded &&
+        in->database.wal_timeline + 1 + in->database.skipped < in->database.timeline)
         in->report.timeline = in->database.wal_timeline;
     in->view.copies[in->view.self].report = in->report;
 }

@@ -399,11 +399,12 @@ bool rules_has_fenced_standby(const struct view *v)
 static bool copy_may_acknowledge(const struct view *v, const struct copy *c)
 {
     bool begins_timeline = own_status(v)->role < ROLE_STOPPED;
+    uint64_t distance = begins_timeline ? 0 : 1 + own_status(v)->skipped;
 
     return node_has_database(v, c) && !c->is_distant &&
            (c->report.lineage == v->record.lineage ||
             rules_may_adopt_lineage(v, c->report.lineage, c->report.timeline)) &&
-           c->report.timeline + 1 >= own_status(v)->timeline + begins_timeline;
+           c->report.timeline + distance >= own_status(v)->timeline;
 }
 
 struct standbys rules_desired_standbys(const struct view *v, enum replication mode,

@@ -16,7 +16,8 @@
  * 4. Only a copy on the primary's history connects to it. PostgreSQL would take the position of a
  *    copy that has run ahead on an older timeline for an acknowledgement. A copy whose driver has
  *    missed two promotions may reconnect to its former primary unchecked. So a copy that is two
- *    timelines behind does not count, whichever history files it has fetched.
+ *    timelines behind does not count, whichever history files it has fetched. A number that a
+ *    promotion has skipped is no timeline.
  * 5. If nobody was promoted since, the last primary recovers in place. If that fails, or makes no
  *    progress for HangTimeout, it is killed and loses its preference.
  * 6. Data is never destroyed to free space (directory.h). A database is created only while there is

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/backups/timelines.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/node_files.h"
@@ -78,7 +79,7 @@ static struct {
     /* The data is consistent only at this position, and its WAL ends before it; 0: unknown. */
     uint64_t needed;
     uint64_t admitted; /* The primary's timeline, once this copy is known to be in its history. */
-    uint64_t unreached_ms; /* When the copy last had no primary, or got no answer from it. */
+    uint64_t unreached_ms;      /* When the copy last had no primary, or got no answer from it. */
     unsigned failed_recoveries; /* Since the copy last streamed. */
     bool uses_archive;
     bool was_candidate; /* This restored backup could have been chosen as the new database. */
@@ -340,8 +341,8 @@ static bool replay_is_stuck(void)
 }
 
 /* Return whether the primary has the same bytes as this standby before the end of its replay. A
- * primary whose disk was restored while no standby ran has other WAL on the same timeline. Any other
- * obstacle to streaming, such as a missing slot, would stop a clone from streaming, too. */
+ * primary whose disk was restored while no standby ran has other WAL on the same timeline. Any
+ * other obstacle to streaming, such as a missing slot, would stop a clone from streaming, too. */
 static bool wal_matches_primary(struct instance *in)
 {
     const struct facts *f = &standby.facts;
@@ -349,12 +350,12 @@ static bool wal_matches_primary(struct instance *in)
     if (!f->are_known || f->replayed == 0)
         return false;
     uint64_t last = f->replayed - 1, end = last % f->segment_bytes + 1;
-    const char *query = instance_text(
-        in,
-        "SELECT sha256(pg_read_binary_file('pg_wal/%08" PRIX64 "%08" PRIX64 "%08" PRIX64
-        "', %" PRIu64 ", %" PRIu64 ", true)) AS digest",
-        in->database.wal_timeline, last >> 32, (last & UINT32_MAX) / f->segment_bytes,
-        end - MIN(end, COMPARED_BYTES), MIN(end, COMPARED_BYTES));
+    const char *query =
+        instance_text(in,
+                      "SELECT sha256(pg_read_binary_file('pg_wal/%08" PRIX64 "%08" PRIX64
+                      "%08" PRIX64 "', %" PRIu64 ", %" PRIu64 ", true)) AS digest",
+                      in->database.wal_timeline, last >> 32, (last & UINT32_MAX) / f->segment_bytes,
+                      end - MIN(end, COMPARED_BYTES), MIN(end, COMPARED_BYTES));
     const struct session *own = server_query(in, query);
 
     if (own == NULL || sql_run(&standby.probe, "", query, PROBE_MS) != SQL_DONE)
@@ -375,15 +376,18 @@ static void rewind_or_clone(struct instance *in, const char *why)
         repair_begin(in, REPAIR_REWIND, why);
 }
 
-/* Return whether WAL that ends at `position` is in the history that the probe `s` has fetched. If so,
- * the copy may connect: invariant 4 of rules.h. Ends the probe. */
+/* Return whether WAL that ends at `position` is in the history that the probe `s` has fetched. If
+ * so, the copy may connect: invariant 4 of rules.h. Ends the probe. */
 static bool admit_to_history(struct instance *in, const struct session *s, uint64_t position)
 {
     const char *history = sql_text(s, 0, "history");
     bool is_on_history = rules_wal_is_in_history(history, in->database.wal_timeline, position);
 
-    if (is_on_history)
+    if (is_on_history) {
         standby.admitted = in->view.record.timeline;
+        /* The server would ask for the history file of each number, which the primary may lack. */
+        timelines_skip(in, in->view.record.timeline - 1, history);
+    }
     sql_close(&standby.probe);
     return is_on_history;
 }
@@ -602,6 +606,7 @@ static const char *start_standby(struct instance *in)
     if (fault != NULL)
         return fault;
     archive_forget_waiting_files(in, false);
+    timelines_skip(in, 0, "");
     in->is_behind = false;
     in->is_busy = true;
     standby.cut_ms = standby.well_ms = standby.unreached_ms = clock_boot_ms();

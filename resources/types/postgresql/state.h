@@ -94,6 +94,8 @@ struct copy_report {
     /* Where the last WAL record begins, if the primary has shut down for a switchover. 0: it has
      * not, or its server runs again. */
     uint64_t last_record;
+    uint64_t
+        skipped; /* As in struct database. Only the copy itself needs it: it is not published. */
     /* The members below are for display only. */
     uint64_t lag_bytes, progress, restart, waiting, synchronous, distant;
 };

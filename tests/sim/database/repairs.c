@@ -1,4 +1,5 @@
-/* What the driver knows as rewind.h and kept_files.h. pg_rewind itself is in directory.c. */
+/* What the driver knows as rewind.h, kept_files.h and timelines.h. pg_rewind is in directory.c. */
+#include "resources/types/postgresql/backups/timelines.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/repairs/kept_files.h"
 #include "resources/types/postgresql/repairs/rewind.h"
@@ -44,4 +45,18 @@ const char *kept_files_put_back(struct instance *in)
 bool server_log_shows_failed_recovery(void)
 {
     return false;
+}
+
+/* No other server writes to the model's archive. */
+uint64_t timelines_last_taken(struct instance *in)
+{
+    (void)in;
+    return 0;
+}
+
+void timelines_skip(struct instance *in, uint64_t last, const char *history)
+{
+    (void)in;
+    (void)last;
+    (void)history;
 }

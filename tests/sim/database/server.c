@@ -146,6 +146,8 @@ bool sql_is_true(const struct session *s, int row, const char *column)
     COLUMN("streams", server->is_primary ? row < r->sender_count : server->stream.source != NULL);
     COLUMN("is_cut_off", server->session.role.source == NULL);
     COLUMN("paused", false);
+    COLUMN("has_checkpoint", true);
+    COLUMN("awaits_checkpoint", false);
     COLUMN("is_removed", false);
     COLUMN("is_own", true);
     COLUMN("counts", r->senders[row].counts);

@@ -6,11 +6,12 @@
 #include "resources/types/postgresql/backups/archive_ledger.h"
 #include "resources/types/postgresql/instance.h"
 
-/* Look for a timeline after the primary's, and get the warning; NULL: none.
+/* Look for timelines that another server has written, and get the warning; NULL: none.
  *
  * A trial of a restore writes one if it runs with archiving on. Each later restore would follow it,
- * and lack all commits since. And the next promotion would take its number again, after which the
- * archive refuses the primary's files. */
+ * and lack all commits since. Its number is recorded, so that the next promotion skips it
+ * (timelines.h). If a promotion was sooner, the archive refuses the primary's files, and the
+ * warning stays. A skipped number whose history file the archive has lost gets its placeholder. */
 const char *archive_watch_timelines(struct instance *in);
 /* Check that segments which have piled up have really arrived, and have `l` owe them if the first
  * has not. A tool may drop such a queue and report success, as pgBackRest does beyond its

@@ -279,11 +279,13 @@ const char *settings_restore_command_up_to(struct instance *in, uint64_t timelin
 {
     const char *command = settings_restore_command(in);
 
-    /* The name of each file begins with its timeline. Some exit statuses would stop the server. */
+    /* The name of each file begins with its timeline. A skipped timeline has a placeholder
+     * (timelines.h). Some exit statuses would stop the server. */
     return command[0] == '\0' ? ""
                               : instance_text(in,
                                               "[ $((0x$(printf %%%%.8s %%f))) -le %" PRIu64
-                                              " ] && (%s\n) || exit 1",
+                                              " ] && ! grep -qs '^#' pg_wal/$(printf %%%%.8s "
+                                              "%%f).history && (%s\n) || exit 1",
                                               timeline, command);
 }
 
