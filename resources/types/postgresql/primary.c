@@ -1,5 +1,6 @@
 #include "resources/types/postgresql/primary.h"
 
+#include <inttypes.h>
 #include <signal.h>
 #include <sys/param.h>
 #include <sys/random.h>
@@ -21,6 +22,7 @@ enum {
     WAITING_MS = 2000,
     BUSY_MS = 2000,
     ADMIT_EVERY_MS = 5000,
+    CHECKPOINT_EVERY_MS = 400,
     REACHED_EVERY_MS = 10000,
     HANDOVER_MS = 10000, /* A handover ends after this time, since it holds up the archive. */
     STRANGER_SHOWN_MS = 60000,
@@ -72,7 +74,8 @@ static struct {
     uint64_t changed_ms; /* When the synchronous standbys last had to change. */
     bool is_overridden;  /* At the last change, the active setting differed from role.conf. */
     uint64_t admitted_ms, reached_ms;
-    uint64_t promoted_ms; /* Time of the promotion; 0 once its checkpoint was requested. */
+    uint64_t checkpoint_ms; /* When the timeline of the last checkpoint was last looked at. */
+    bool has_checkpoint;    /* The control file has the primary's timeline. */
     /* `confirming`: synchronous standbys that are not in the replication record yet. `settled_ms`:
      * when the server had applied them. `barrier`: the WAL position they must reach. 0: not yet. */
     struct standbys confirming;
@@ -94,7 +97,7 @@ void primary_start_managing(struct instance *in)
 {
     reset_grace_periods();
     primary.changed_ms = primary.had_standby_ms = primary.reached_ms = clock_boot_ms();
-    primary.promoted_ms = in->database.is_standby ? clock_boot_ms() : 0;
+    primary.has_checkpoint = false;
     primary.managed_ms = clock_boot_ms();
     in->report = (struct copy_report){.role = ROLE_PRIMARY,
                                       .restart = in->report.restart,
@@ -387,6 +390,37 @@ static void update_replication_record(struct instance *in)
     cluster_write_replication_record(in, r);
 }
 
+/* pg_rewind and pgBackRest take the timeline from the control file, which gets it with the first
+ * checkpoint after a promotion. The server's own is spread over minutes. Hurry it as soon as the
+ * standbys are recorded: until then, a busy checkpointer would delay them (see status_query). */
+static void ensure_checkpoint(struct instance *in)
+{
+    if (primary.has_checkpoint || elapsed_ms(primary.checkpoint_ms) < CHECKPOINT_EVERY_MS ||
+        (in->view.record.standbys.members == 0 && elapsed_ms(primary.managed_ms) < BUSY_MS))
+        return;
+    const struct session *s = server_query(
+        in,
+        instance_text(in,
+                      "SELECT timeline_id >= %" PRIu64 " AS has_checkpoint, EXISTS (SELECT FROM "
+                      "pg_stat_activity WHERE query = 'CHECKPOINT' AND state = 'active') AS "
+                      "awaits_checkpoint FROM pg_control_checkpoint()",
+                      in->database.timeline));
+
+    primary.checkpoint_ms = clock_boot_ms();
+    if (s == NULL)
+        return;
+    bool is_requested = sql_is_true(s, 0, "awaits_checkpoint");
+
+    primary.has_checkpoint = sql_is_true(s, 0, "has_checkpoint");
+    notice_inform(TOPIC_CHECKPOINT,
+                  !primary.has_checkpoint && is_requested
+                      ? "the first checkpoint after the promotion is still running. Until it ends, "
+                        "pgBackRest refuses a backup with error 058: repeat the backup then"
+                      : NULL);
+    if (!primary.has_checkpoint && !is_requested)
+        server_request_checkpoint(in);
+}
+
 enum driver_outcome primary_reconcile(struct instance *in)
 {
     const struct view *v = &in->view;
@@ -423,11 +457,7 @@ enum driver_outcome primary_reconcile(struct instance *in)
         return DRIVER_DONE;
     archive_reconcile(in, f.flushed);
     retention_reconcile(in, f.received);
-    /* pg_rewind reads the timeline from the last checkpoint; the automatic one is slow. */
-    if (primary.promoted_ms != 0 && elapsed_ms(primary.promoted_ms) > BUSY_MS) {
-        primary.promoted_ms = 0;
-        server_request_checkpoint(in);
-    }
+    ensure_checkpoint(in);
     /* Save the WAL position: without a standby, nothing else reveals a rollback of this disk. */
     if (elapsed_ms(primary.reached_ms) >= REACHED_EVERY_MS) {
         primary.reached_ms = clock_boot_ms();

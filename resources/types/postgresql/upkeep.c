@@ -53,7 +53,7 @@ void upkeep_clear_notices(struct instance *in)
 {
     static const enum topic topics[] = {TOPIC_STRANGER, TOPIC_CONFIGURATION, TOPIC_LOST_SLOT,
                                         TOPIC_CAPTURE,  TOPIC_RETENTION,     TOPIC_RESTART,
-                                        TOPIC_SOCKETS};
+                                        TOPIC_SOCKETS,  TOPIC_CHECKPOINT};
 
     in->report.restart = in->report.offers_slots = in->report.is_closed = 0;
     for (size_t i = 0; i < COUNT(topics); i++)
