@@ -98,7 +98,7 @@ def test_a_standby_without_the_primarys_ca_is_named_and_refused_until_the_file_a
     for node in primary, other:
         in_tls(node, "cp clients.crt new.crt")
     db.set(f"Settings+=ssl_ca_file={TLS}/new.crt")
-    assert "new.crt" in db.says(target, "cannot load its TLS files")
+    assert f"Correct the file {TLS}/new.crt" in db.says(target, "cannot load its TLS files")
     in_tls(target, "cp /shared/pki/other.crt new.crt")  # The name is the same, but not the key.
     db.says(target, "client certificates from different CAs")
     assert not admits(db, target.address)
@@ -184,8 +184,10 @@ def test_a_key_with_a_passphrase_is_named_unless_a_reload_may_ask_for_it(db):
 
 
 @long
-def test_a_certificate_from_another_ca_is_named(db):
+def test_a_certificate_that_has_expired_or_is_from_another_ca_is_named(db):
     _, standby, _ = db.whole()
+    in_tls(standby, "openssl x509 -in server.crt -signkey server.key -days 0 -out server.crt")
+    db.says(standby, "certificate or one of its CAs has expired")
     in_tls(standby, f"{SERVER} -CA /shared/pki/other.crt -CAkey /shared/pki/other.key")
     db.says(standby, "certificates come from different CAs")
     in_tls(standby, SERVER)

@@ -1,6 +1,6 @@
-/* What clients meet at one server, as a list of digests. The copies compare one digest for each
- * part (state.h). The primary also publishes its list, so that a standby can name a difference.
- * Pure. */
+/* A profile lists what clients meet at one server, as digests. The copies compare one digest for
+ * each part (state.h). The primary also publishes its list, so that a standby can name a
+ * difference. Pure. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_PROFILE_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_PROFILE_H
 

@@ -174,7 +174,7 @@ static bool try_configuration(struct instance *in, const struct tls_settings *t,
     tls.needs_restart = false;
     if (verdict == NULL) /* The server keeps what it has if the reload fails. */
         return is_new;
-    /* Such a server fails each reload, which does no harm while it has nothing new to load. */
+    /* An encrypted key fails each reload, which is harmless while there is nothing new to load. */
     if (asks_only_at_start && strstr(verdict, "could not load private key") != NULL &&
         strstr(read_or_empty(in, t->key), "ENCRYPTED") != NULL) {
         tls.needs_restart = has_changed_since_start(in, t);
@@ -225,6 +225,17 @@ static void look_at_server(struct instance *in, const struct tls_settings *t)
     tls.revocations = certificates_read_revocations(read_revocation_lists(in, t), time(NULL));
 }
 
+/* Only some readers of the status may see PostgreSQL's error, but all may see the file's name. */
+static const char *find_refused_path(struct instance *in, const struct tls_settings *t)
+{
+    char *rest = arena_strdup(&in->arena, t->paths);
+
+    for (const char *path = NULL; (path = strsep(&rest, "\n")) != NULL && path[0] != '\0';)
+        if (strstr(tls.refusal, instance_text(in, "\"%s\"", path)) != NULL)
+            return instance_text(in, "the file %s", path);
+    return "them";
+}
+
 static const char *find_fault(struct instance *in, const struct tls_settings *t,
                               bool checks_clients)
 {
@@ -232,11 +243,11 @@ static const char *find_fault(struct instance *in, const struct tls_settings *t,
     time_t now = time(NULL);
 
     if (tls.refusal[0] != '\0')
-        return instance_text(
-            in,
-            "the server cannot load its TLS files or settings, and would not start "
-            "again. Correct them, and Holdfast reloads it. PostgreSQL says: %s",
-            tls.refusal);
+        return instance_text(in,
+                             "the server cannot load its TLS files or settings, and would not "
+                             "start again. Correct %s, and Holdfast reloads the server. "
+                             "PostgreSQL says: %s",
+                             find_refused_path(in, t), tls.refusal);
     if (tls.needs_restart ||
         (tls.stale_looks > 1 && t->passphrase_command[0] != '\0' && !t->reloads_passphrase))
         return "the server cannot load its changed TLS files or settings, because a reload may not "
