@@ -58,7 +58,9 @@ def archive_all(db):
     last = db.sql("SELECT pg_walfile_name(pg_switch_wal() - 1)")[0]
     wait_for(lambda: primary.succeeds(f"test -e {DATA}/pg_wal/archive_status/{last}.done"),
              "the last segment is archived", PATIENCE_S)
-    wait_for(lambda: "owed= " in db.attributes("wal-archive")[None], "nothing is owed", PATIENCE_S)
+    wait_for(lambda: db.attributes("wal-archive")[None], "the cluster knows that nothing is owed",
+             PATIENCE_S, until=lambda ledger: "owed= " in ledger and
+             int(ledger.split("next=")[1].split()[0]) > int(last[16:], 16))
     db.stops_saying(primary, "archive")
     return expected
 
