@@ -553,7 +553,9 @@ void archive_reconcile_stopped(struct instance *in)
 
 bool archive_needs_this_copy(void)
 {
-    return archive.is_helping;
+    /* Nothing updates `is_helping` while a standby refuses logins, and only a repair may end that.
+     */
+    return archive.is_helping && archive_push_makes_progress();
 }
 
 void archive_pause(struct instance *in)
