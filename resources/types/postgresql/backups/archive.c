@@ -258,18 +258,25 @@ static bool note_keep_fault(const char *fault)
     return fault == NULL;
 }
 
+static const char *keep_waiting_files(struct instance *in, const struct ledger *l)
+{
+    if (!in->database.is_standby && !in->database.is_restored)
+        archiver_read_progress(in, l); /* A skipped segment must wait, too. */
+    return spool_keep_waiting(in, l);
+}
+
 bool archive_prepare_standby(struct instance *in)
 {
     const struct ledger l = read_ledger(in);
 
-    return note_keep_fault(spool_keep_waiting(in, &l)) &&
+    return note_keep_fault(keep_waiting_files(in, &l)) &&
            !(archive.is_helping && directory_is_full(in));
 }
 
 const char *archive_prepare_repair(struct instance *in)
 {
     const struct ledger l = read_ledger(in);
-    const char *fault = spool_keep_waiting(in, &l);
+    const char *fault = keep_waiting_files(in, &l);
 
     fault = fault != NULL ? fault : spool_keep_lacking(in, &l, archive.position);
     if (fault == NULL && wal_files_spool_is_exposed(in))

@@ -1,25 +1,57 @@
 #include "resources/types/postgresql/backups/archiver.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "resources/types/postgresql/backups/wal_files.h"
+
+static bool parse_own_file(struct instance *in, const struct ledger *l, const char *name,
+                           const char *ending, struct wal_range *ret)
+{
+    return wal_file_parse(l, name, ending, ret) && ret->timeline == in->database.timeline;
+}
+
+/* The server does not sync a new status file, so a power cut can undo it. The archiver then goes on
+ * with later segments, and gets the skipped one only when a checkpoint is about to remove it.
+ * `marked` are the segments with a status. Returns the first skipped one; UINT64_MAX: none. */
+static uint64_t offer_skipped_segments(struct instance *in, const struct ledger *l,
+                                       uint64_t *marked, size_t count)
+{
+    const struct wal_names files = wal_files_list(in, WAL_DIRECTORY);
+    uint64_t first = UINT64_MAX;
+    struct wal_range file;
+
+    qsort(marked, count, sizeof *marked, compare_u64);
+    for (size_t i = 0; i < files.count && count > 0; i++) {
+        if (!parse_own_file(in, l, files.items[i], "", &file) || file.first == HISTORY_SEGMENT ||
+            file.first > marked[count - 1] ||
+            bsearch(&file.first, marked, count, sizeof *marked, compare_u64) != NULL)
+            continue;
+        wal_files_mark_waiting(in, files.items[i]);
+        first = MIN(first, file.first);
+    }
+    return first;
+}
 
 /* The archiver works in order, and the server removes no file that it has not archived. */
 struct archiver_progress archiver_read_progress(struct instance *in, const struct ledger *l)
 {
     const struct wal_names status = wal_files_list(in, WAL_STATUS);
     struct archiver_progress p = {.has_history = true};
+    uint64_t *marked = arena_alloc(&in->arena, (status.count + 1) * sizeof *marked);
     uint64_t first_waiting = UINT64_MAX;
+    size_t count = 0;
     struct wal_range file;
 
     if (status.fault != NULL || l->system == 0)
         return (struct archiver_progress){0};
     for (size_t i = 0; i < status.count; i++) {
-        bool waits = wal_file_parse(l, status.items[i], ".ready", &file);
+        bool waits = parse_own_file(in, l, status.items[i], ".ready", &file);
 
-        if ((!waits && !wal_file_parse(l, status.items[i], ".done", &file)) ||
-            file.timeline != in->database.timeline)
+        if (!waits && !parse_own_file(in, l, status.items[i], ".done", &file))
             continue;
+        marked[count++] = file.first;
         p.waiting += waits;
         if (file.first == HISTORY_SEGMENT)
             p.has_history &= !waits;
@@ -28,6 +60,9 @@ struct archiver_progress archiver_read_progress(struct instance *in, const struc
         else
             p.next = MAX(p.next, file.end);
     }
+    uint64_t first_skipped = offer_skipped_segments(in, l, marked, count);
+
+    first_waiting = MIN(first_waiting, first_skipped);
     if (first_waiting != UINT64_MAX)
         p.next = first_waiting;
     const char *oldest = wal_file_name(l, in->database.timeline,

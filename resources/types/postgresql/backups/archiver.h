@@ -16,6 +16,8 @@ struct archiver_progress {
     time_t waiting_since;
 };
 
+/* The copy must be a primary, or have been one when it stopped. A segment that has lost its status
+ * is given back to the archiver. */
 struct archiver_progress archiver_read_progress(struct instance *in, const struct ledger *l);
 /* Mark the waiting files that `l` sees to as archived; all of them if `l` is NULL. */
 void archiver_skip_waiting_files(struct instance *in, const struct ledger *l);

@@ -127,16 +127,32 @@ void wal_files_remove(struct instance *in, enum wal_place place, const char *nam
         remove_empty_part(dirname(path));
 }
 
+static void create_status(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    if (fd >= 0)
+        close(fd);
+}
+
 void wal_files_mark_archived(struct instance *in, const char *name)
 {
     const char *done = wal_files_path(in, WAL_STATUS, instance_text(in, "%s.done", name));
 
-    if (rename(wal_files_path(in, WAL_STATUS, instance_text(in, "%s.ready", name)), done) == 0)
-        return;
-    int fd = open(done, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (rename(wal_files_path(in, WAL_STATUS, instance_text(in, "%s.ready", name)), done) != 0)
+        create_status(done);
+}
 
-    if (fd >= 0)
-        close(fd);
+/* The archiver renames .ready to .done, and a checkpoint removes the file before its status. So a
+ * file that has a status all the time fails one of the three checks in this order. */
+void wal_files_mark_waiting(struct instance *in, const char *name)
+{
+    const char *ready = wal_files_path(in, WAL_STATUS, instance_text(in, "%s.ready", name));
+
+    if (access(ready, F_OK) != 0 &&
+        access(wal_files_path(in, WAL_STATUS, instance_text(in, "%s.done", name)), F_OK) != 0 &&
+        access(wal_files_path(in, WAL_DIRECTORY, name), F_OK) == 0)
+        create_status(ready);
 }
 
 static bool link_file(struct instance *in, const char *directory, const char *name)

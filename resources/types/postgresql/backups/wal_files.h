@@ -31,6 +31,8 @@ void wal_files_remove(struct instance *in, enum wal_place place, const char *nam
 
 /* Tell the server that the file `name` of pg_wal is archived. */
 void wal_files_mark_archived(struct instance *in, const char *name);
+/* Have the server archive the file `name` of pg_wal, unless that has a status. */
+void wal_files_mark_waiting(struct instance *in, const char *name);
 /* Give these files of pg_wal hard links in the spool, under the database's system identifier and
  * lineage. The links survive a power cut. A file that has disappeared is skipped. */
 const char *wal_files_link_into_spool(struct instance *in, struct wal_names names);
