@@ -496,12 +496,13 @@ void archive_reconcile(struct instance *in, uint64_t position)
     if (l.count == 0 || archive.whole_ms == 0 || !is_primary)
         archive.whole_ms = clock_boot_ms();
     archive.position = position;
+    /* A new primary needs its links at once: pg_rewind truncates these files on its predecessor. */
+    tend_spool(in, &l);
     if (holds)
         return;
     archive_hold(in, false);
     if (give_up_if_asked(in, &l))
         return;
-    tend_spool(in, &l);
     if (elapsed_ms(archive.looked_ms) >= LOOK_EVERY_MS) {
         archive.looked_ms = clock_boot_ms();
         read_server_settings(in);

@@ -25,7 +25,7 @@ static bool parse_spool_name(const struct ledger *l, const char *name, struct or
 bool spool_file_is_spoiled(struct instance *in, const struct ledger *l, struct wal_file file)
 {
     if (file.range.first == HISTORY_SEGMENT)
-        return wal_files_written_at(in, file.place, file.name) == 0;
+        return wal_files_is_blank(in, file.place, file.name);
     return wal_files_is_spoiled(in, file.place, file.name, file.range.first * l->segment_bytes,
                                 l->segment_bytes);
 }

@@ -108,6 +108,14 @@ bool wal_files_is_spoiled(struct instance *in, enum wal_place place, const char 
     return is_spoiled;
 }
 
+bool wal_files_is_blank(struct instance *in, enum wal_place place, const char *name)
+{
+    struct stat status;
+
+    return stat(wal_files_path(in, place, name), &status) == 0 ? status.st_size == 0
+                                                               : errno == ENOENT;
+}
+
 /* ----------------------------------------------------------------- changing */
 
 /* Remove a part of the spool, unless it has files. */

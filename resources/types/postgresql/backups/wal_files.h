@@ -27,6 +27,8 @@ time_t wal_files_written_at(struct instance *in, enum wal_place place, const cha
  * missing, short, or has been recycled. A read error does not prove that. */
 bool wal_files_is_spoiled(struct instance *in, enum wal_place place, const char *name,
                           uint64_t position, uint64_t bytes);
+/* Return whether a file is missing or empty, as an interrupted pg_rewind may leave it. */
+bool wal_files_is_blank(struct instance *in, enum wal_place place, const char *name);
 void wal_files_remove(struct instance *in, enum wal_place place, const char *name);
 
 /* Tell the server that the file `name` of pg_wal is archived. */
