@@ -311,6 +311,7 @@ static bool give_up_if_asked(struct instance *in, struct ledger *l)
             return true;
         driver_log("giving up the WAL files that the archive lacks, as the operator has decided");
         archive_watch_cancel();
+        archive.progress.waiting = 0; /* The watch would miss these files, and owe them again. */
         if (is_own)
             archiver_skip_waiting_files(in, l);
     }
