@@ -240,7 +240,7 @@ void archive_forget_waiting_files(struct instance *in, bool are_copied)
 
     archiver_skip_unmarked_segments(in);
     if (are_copied || (l.system != 0 && l.uses_library == 0))
-        archiver_skip_waiting_files(in, are_copied ? NULL : &l);
+        archiver_skip_waiting_files(in, wal_files_list(in, WAL_STATUS), are_copied ? NULL : &l);
 }
 
 bool archive_has_successor(struct instance *in)
@@ -300,6 +300,8 @@ static bool give_up_if_asked(struct instance *in, struct ledger *l)
     if (!archive_room_has_consent(in) ||
         (r->primary != in->view.self && in->view.copies[r->primary].runs))
         return false;
+    const struct wal_names status = wal_files_list(in, WAL_STATUS);
+
     if (l->count > 0 || (is_own && archiver_read_progress(in, l).waiting > 0) ||
         (l->system != 0 && l->timeline < r->timeline)) {
         do {
@@ -312,10 +314,10 @@ static bool give_up_if_asked(struct instance *in, struct ledger *l)
         driver_log("giving up the WAL files that the archive lacks, as the operator has decided");
         archive_watch_cancel();
         archive.progress.waiting = 0; /* The watch would miss these files, and owe them again. */
-        if (is_own)
-            archiver_skip_waiting_files(in, l);
     }
-    archive_room_spend_consent(in);
+    /* This node may see the consent for a while after it is spent. Only one write spends it. */
+    if (archive_room_spend_consent(in) && is_own && l->has_gap != 0)
+        archiver_skip_waiting_files(in, status, l);
     return true;
 }
 

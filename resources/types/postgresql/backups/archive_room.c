@@ -44,9 +44,9 @@ bool archive_room_has_consent(struct instance *in)
     return strcmp(cluster_get_note(in, GAP_CONSENT_PREFIX), CONSENT) == 0;
 }
 
-void archive_room_spend_consent(struct instance *in)
+bool archive_room_spend_consent(struct instance *in)
 {
-    cluster_write_note(in, GAP_CONSENT_PREFIX, "");
+    return cluster_write_note(in, GAP_CONSENT_PREFIX, "");
 }
 
 /* Get max_slot_wal_keep_size as the server would read it, in bytes; UINT64_MAX: no limit. */

@@ -10,9 +10,10 @@
  * bound, after which only the primary has its waiting files. */
 const char *archive_room_ask_for_decision(struct instance *in, const struct ledger *l,
                                           uint64_t count);
-/* Return whether the operator has decided to give those files up, and withdraw that consent. */
+/* Return whether the operator has decided to give those files up. */
 bool archive_room_has_consent(struct instance *in);
-void archive_room_spend_consent(struct instance *in);
+/* Withdraw that consent. Returns false if that fails, as when it has been spent already. */
+bool archive_room_spend_consent(struct instance *in);
 
 /* If the disk is full, remove the archived segments that no slot may keep. The server would do so
  * at its next checkpoint, but needs room for that first. The server must be no running primary. */

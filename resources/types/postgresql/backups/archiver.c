@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "base/array.h"
-#include "resources/types/postgresql/backups/wal_files.h"
 
 static bool parse_own_file(struct instance *in, const struct ledger *l, const char *name,
                            const char *ending, struct wal_range *ret)
@@ -74,10 +73,10 @@ struct archiver_progress archiver_read_progress(struct instance *in, const struc
     return p;
 }
 
-void archiver_skip_waiting_files(struct instance *in, const struct ledger *l)
+void archiver_skip_waiting_files(struct instance *in, struct wal_names status,
+                                 const struct ledger *l)
 {
     static const char ending[] = ".ready";
-    const struct wal_names status = wal_files_list(in, WAL_STATUS);
     struct wal_range file;
 
     for (size_t i = 0; i < status.count; i++) {

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "resources/types/postgresql/backups/archive_ledger.h"
-#include "resources/types/postgresql/instance.h"
+#include "resources/types/postgresql/backups/wal_files.h"
 
 /* The archiver's progress on the copy's newest timeline. */
 struct archiver_progress {
@@ -19,8 +19,9 @@ struct archiver_progress {
 /* The copy must be a primary, or have been one when it stopped. A segment that has lost its status
  * is given back to the archiver. */
 struct archiver_progress archiver_read_progress(struct instance *in, const struct ledger *l);
-/* Mark the waiting files that `l` sees to as archived; all of them if `l` is NULL. */
-void archiver_skip_waiting_files(struct instance *in, const struct ledger *l);
+/* Mark the waiting files in the list `status` that `l` sees to as archived; all if `l` is NULL. */
+void archiver_skip_waiting_files(struct instance *in, struct wal_names status,
+                                 const struct ledger *l);
 /* Mark the segments that have no status as archived. A primary would offer each old one to the
  * archive, such as the last segment of its base backup. */
 void archiver_skip_unmarked_segments(struct instance *in);
