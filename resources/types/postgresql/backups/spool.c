@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "resources/types/postgresql/config/settings.h"
+#include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
 
 /* Whose WAL a file in the spool is. */
@@ -85,17 +86,28 @@ static struct wal_files list_spool(struct instance *in, const struct ledger *l, 
     return files;
 }
 
-/* List the files of pg_wal that `names` has with `ending`, and that end by `position`. */
+/* List the files of pg_wal that `names` has with `ending`, and that end by `position`. A file of an
+ * earlier timeline must end by its fork, too. The one with the fork is incomplete here, although a
+ * copy that takes over later may have all of it, and so owe it. */
 static struct wal_files list_pg_wal(struct instance *in, const struct ledger *l,
                                     struct wal_names names, const char *ending, uint64_t position)
 {
     struct wal_files files = allocate_files(in, names.count);
+    const char *history = directory_read_history(in, in->database.timeline);
+    struct wal_range left = {0}; /* The timeline of the last file, up to its fork. */
 
     for (size_t i = 0; i < names.count && in->database.system == l->system; i++) {
         struct wal_file file = {.place = WAL_DIRECTORY};
 
         if (!wal_file_parse(l, names.items[i], ending, &file.range) ||
             file.range.end * l->segment_bytes > position)
+            continue;
+        if (file.range.timeline != left.timeline)
+            left = (struct wal_range){file.range.timeline, 0,
+                                      history_fork_position(history, file.range.timeline) /
+                                          l->segment_bytes};
+        if (file.range.first != HISTORY_SEGMENT && file.range.timeline != in->database.timeline &&
+            file.range.end > left.end)
             continue;
         file.name = wal_file_name(l, file.range.timeline, file.range.first, &in->arena);
         files.items[files.count++] = file;
