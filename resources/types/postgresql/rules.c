@@ -365,10 +365,13 @@ struct record rules_record_for_new_primary(const struct view *v, enum eligibilit
     r.is_restoring = own->role == ROLE_RESTORED;
     if (basis == ELIGIBLE_FORCED || r.is_restoring != 0) {
         r.lineage = invent_lineage(v);
-        r.former_lineage = r.shared_timeline = r.first_timeline = 0;
+        r.shared_timeline = r.first_timeline = 0;
+        r.former_lineage = r.is_restoring != 0 ? 0 : own->lineage;
+        r.forced_timeline = r.is_restoring != 0 ? 0 : own->timeline;
     } else if (basis == ELIGIBLE_HEIR && own->timeline == r.handover.timeline) {
         r.former_lineage = r.lineage;
         r.shared_timeline = own->timeline;
+        r.forced_timeline = 0;
         r.lineage = invent_lineage(v);
     }
     r.handover = (struct handover){own->timeline, position, first_desired_standbys(v, mode, true)};

@@ -53,6 +53,7 @@ static const struct field record_fields[] = {
     {"handover_asynchronous", offsetof(struct record, handover.standbys.is_lossy)},
     {"former_lineage", offsetof(struct record, former_lineage)},
     {"shared_timeline", offsetof(struct record, shared_timeline)},
+    {"forced_timeline", offsetof(struct record, forced_timeline)},
     {"version", offsetof(struct record, version)},
     {NULL, 0},
 };

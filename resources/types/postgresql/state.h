@@ -48,6 +48,9 @@ struct record {
     struct handover handover;
     /* A copy of `former_lineage` belongs to `lineage` too, unless it is past `shared_timeline`. */
     uint64_t former_lineage, shared_timeline;
+    /* A forced promotion has begun `lineage` with a copy of `former_lineage` on this timeline.
+     * COMPAT(level 6): 0 if an older driver has written the record. */
+    uint64_t forced_timeline;
 };
 
 enum copy_role {

@@ -104,11 +104,22 @@ Test(postgresql_archive, an_earlier_lineage_shares_only_the_timelines_before_it_
 {
     struct ledger l = ledger_parse("timeline=5" SIZE);
 
-    ledger_begin_lineage(&l, 11, 4);
-    ledger_begin_lineage(&l, 22, 2);
+    ledger_begin_lineage(&l, 11, (struct shared_history){0, 4});
+    ledger_begin_lineage(&l, 22, (struct shared_history){11, 2});
     l = ledger_parse(ledger_format(&l, &arena));
     cr_expect(ledger_shares(&l, 22, 9) && ledger_shares(&l, 11, 2) && ledger_shares(&l, 0, 2));
-    cr_expect_not(ledger_shares(&l, 11, 3) || ledger_shares(&l, 0, 3) || ledger_shares(&l, 33, 1));
+    cr_expect_not(ledger_shares(&l, 11, 3) || ledger_shares(&l, 0, 3) || ledger_shares(&l, 33, 2));
+}
+
+Test(postgresql_archive, a_forced_copy_of_an_earlier_lineage_brings_its_own_timelines_back)
+{
+    struct ledger l = ledger_parse("owed=1:3-5,2:5-7 timeline=3 next=9 lineage=11 shared=0:1 "
+                                   "ancestors=1:1-5,2:5-7" SIZE);
+
+    ledger_begin_lineage(&l, 22, (struct shared_history){0, 3});
+    cr_expect(ledger_shares(&l, 0, 3) && !ledger_shares(&l, 11, 2));
+    cr_expect(ledger_owes(&l, 1, 4) && !ledger_lacks(&l, (struct wal_range){1, 2, 3}));
+    cr_expect(ledger_lacks(&l, (struct wal_range){3, 8, 9}));
 }
 
 Test(postgresql_archive, a_damaged_text_is_no_ledger)

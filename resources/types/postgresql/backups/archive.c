@@ -156,14 +156,19 @@ static void read_server_settings(struct instance *in)
                    archive.is_on && archive.command != NULL ? archive.command : "", &(bool){false});
 }
 
-/* Get the last timeline that this primary's lineage is known to share with the ledger's. */
-static uint64_t find_shared_timeline(const struct instance *in, const struct ledger *l)
+static void begin_lineage(const struct instance *in, struct ledger *l)
 {
     const struct record *r = &in->view.record;
+    uint64_t parted = MAX(r->shared_timeline, r->forced_timeline);
+    /* The record does not name the parent of a restore. */
+    const struct shared_history guess = {l->lineage, MIN(l->timeline, in->database.timeline - 1)};
 
-    return r->shared_timeline != 0 && r->former_lineage == l->lineage
-               ? r->shared_timeline
-               : MIN(l->timeline, in->database.timeline - 1);
+    /* The ledger has missed a lineage if one heir has followed another during its handover. */
+    if (r->shared_timeline != 0 && r->former_lineage != l->lineage)
+        ledger_begin_lineage(l, r->former_lineage,
+                             (struct shared_history){l->lineage, MIN(l->timeline, parted)});
+    ledger_begin_lineage(l, in->database.lineage,
+                         parted != 0 ? (struct shared_history){r->former_lineage, parted} : guess);
 }
 
 /* Bring the ledger up to date with this primary. */
@@ -197,7 +202,7 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
     bool is_other_lineage = l->lineage != fresh.lineage;
 
     if (is_other_lineage)
-        ledger_begin_lineage(l, fresh.lineage, find_shared_timeline(in, l));
+        begin_lineage(in, l);
     if (is_new || is_other_lineage || l->timeline != fresh.timeline)
         ledger_follow_history(l, fresh.timeline, directory_read_history(in, fresh.timeline));
     if (is_new && archive.progress.next == 0) /* Archiving begins with the present segment. */

@@ -129,20 +129,56 @@ static void note_shared_history(struct ledger *l, struct shared_history one)
     l->shared[l->shared_count++] = one;
 }
 
-void ledger_begin_lineage(struct ledger *l, uint64_t lineage, uint64_t timeline)
+/* Go back to the last ancestor that is not after `timeline`. */
+static void forget_later_timelines(struct ledger *l, uint64_t timeline)
 {
-    note_shared_history(l, (struct shared_history){l->lineage, timeline});
-    for (unsigned i = 0; i < l->shared_count; i++)
-        l->shared[i].timeline = MIN(l->shared[i].timeline, timeline);
+    const struct ledger former = *l;
+
+    if (l->timeline <= timeline)
+        return;
+    l->timeline = timeline;
+    l->next = l->count = 0;
+    while (l->ancestor_count > 0 && l->ancestors[l->ancestor_count - 1].timeline > timeline)
+        l->ancestor_count--;
+    if (l->ancestor_count > 0) {
+        l->timeline = l->ancestors[--l->ancestor_count].timeline;
+        l->next = l->ancestors[l->ancestor_count].end;
+    }
+    l->has_history = l->next != 0;
+    for (const struct wal_range *r = former.owed; r < former.owed + former.count; r++)
+        if (r->timeline < l->timeline || (r->timeline == l->timeline && l->next != 0))
+            ledger_owe(l, *r);
+}
+
+void ledger_begin_lineage(struct ledger *l, uint64_t lineage, struct shared_history parent)
+{
+    const struct ledger former = *l;
+    uint64_t common = parent.timeline;
+
+    while (common > 1 && !ledger_shares(l, parent.lineage, common))
+        common--;
+    l->shared_count = 0;
+    for (unsigned i = 0; i <= former.shared_count; i++) {
+        const struct shared_history other = i < former.shared_count
+                                                ? former.shared[i]
+                                                : (struct shared_history){former.lineage, common};
+
+        if (other.lineage != parent.lineage)
+            note_shared_history(
+                l, (struct shared_history){other.lineage, MIN(other.timeline, common)});
+    }
+    note_shared_history(l, parent);
+    forget_later_timelines(l, common);
     l->lineage = lineage;
 }
 
+/* No promotion begins the first timeline, so all lineages share that one. */
 bool ledger_shares(const struct ledger *l, uint64_t lineage, uint64_t timeline)
 {
     for (unsigned i = 0; i < l->shared_count; i++)
         if (l->shared[i].lineage == lineage && timeline <= l->shared[i].timeline)
             return true;
-    return lineage == l->lineage;
+    return lineage == l->lineage || timeline == 1;
 }
 
 bool ledger_settle(struct ledger *l, struct wal_range range)

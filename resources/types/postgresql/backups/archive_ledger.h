@@ -15,7 +15,7 @@
 enum {
     OWED_MAX = 16,
     FORKS_MAX = 8,
-    LINEAGES_MAX = 4,
+    LINEAGES_MAX = 6,
     HISTORY_SEGMENT = 0, /* No WAL has this number, so it stands for a timeline's history file. */
 };
 
@@ -59,8 +59,10 @@ const char *ledger_format(const struct ledger *l, struct arena *a);
 void ledger_begin_timeline(struct ledger *l, uint64_t timeline, const char *history);
 /* Like ledger_begin_timeline(), but go only as far towards `timeline` as the ledger has room. */
 void ledger_follow_history(struct ledger *l, uint64_t timeline, const char *history);
-/* Go on with `lineage`, which has the WAL of the former ones up to `timeline`. */
-void ledger_begin_lineage(struct ledger *l, uint64_t lineage, uint64_t timeline);
+/* Go on with `lineage`, which has begun with a copy of the `parent`, on that timeline. What `l`
+ * says of timelines that the two lineages may not share is forgotten, so ledger_follow_history()
+ * must be next. */
+void ledger_begin_lineage(struct ledger *l, uint64_t lineage, struct shared_history parent);
 /* Return whether what a copy of `lineage` has of `timeline` is the WAL that the ledger means. */
 bool ledger_shares(const struct ledger *l, uint64_t lineage, uint64_t timeline);
 /* Note that the files of `range` may be missing. */
