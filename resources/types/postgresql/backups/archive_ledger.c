@@ -228,6 +228,15 @@ bool ledger_lacks(const struct ledger *l, struct wal_range file)
            (file.first == HISTORY_SEGMENT ? l->has_history == 0 : file.first >= l->next);
 }
 
+bool ledger_has_passed(const struct ledger *l, struct wal_range file)
+{
+    bool is_in_history = file.timeline == l->timeline;
+
+    for (const struct wal_range *r = l->ancestors; r < l->ancestors + l->ancestor_count; r++)
+        is_in_history |= r->timeline == file.timeline && file.end <= r->end;
+    return is_in_history && !ledger_lacks(l, file);
+}
+
 bool ledger_is_kept_up(const struct ledger *l)
 {
     return l->has_gap == 0 || l->goes_on != 0;

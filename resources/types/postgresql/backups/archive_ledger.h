@@ -74,6 +74,8 @@ void ledger_give_up(struct ledger *l);
 bool ledger_owes(const struct ledger *l, uint64_t timeline, uint64_t segment);
 /* Return whether the archive may lack `file`: it is owed, or beyond the ledger's progress. */
 bool ledger_lacks(const struct ledger *l, struct wal_range file);
+/* Return whether a segment is of the primary's history, and is archived or given up. */
+bool ledger_has_passed(const struct ledger *l, struct wal_range file);
 /* Return whether the last primary has archived its WAL, and has noted its progress. */
 bool ledger_is_kept_up(const struct ledger *l);
 uint64_t ledger_count_owed(const struct ledger *l);

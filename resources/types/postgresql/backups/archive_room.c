@@ -61,29 +61,60 @@ static uint64_t read_slot_limit(struct instance *in)
                : UINT64_MAX;
 }
 
-void archive_room_free(struct instance *in, const struct ledger *l)
+/* Get the position before which the directory needs no WAL. One that a rewind has left unusable
+ * needs none at all. */
+static uint64_t find_oldest_needed(struct instance *in)
 {
-    if (l->system == 0 || l->system != in->database.system || in->database.is_restored ||
-        !directory_is_full(in))
-        return;
-    const struct wal_names names = wal_files_list(in, WAL_DIRECTORY);
+    if (in->database.system == 0)
+        return UINT64_MAX;
     uint64_t redo = wal_position_parse(
         controldata_field(directory_run_pg_controldata(in), "Latest checkpoint's REDO location"));
-    uint64_t limit = read_slot_limit(in), oldest = redo - MIN(redo, limit), count = 0;
+    uint64_t limit = read_slot_limit(in);
+
+    return redo - MIN(redo, limit);
+}
+
+static bool may_remove(struct instance *in, const struct ledger *l, const char *name,
+                       struct wal_range file)
+{
+    /* A directory that is going to be replaced keeps what it may have of another history. */
+    if (in->database.system == 0)
+        return ledger_has_passed(l, file);
+    if (in->database.lineage != in->view.record.lineage && ledger_has_passed(l, file) &&
+        ledger_shares(l, in->database.lineage, file.timeline))
+        return true;
+    return !ledger_lacks(l, file) &&
+           wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", name)) == 0;
+}
+
+void archive_room_free(struct instance *in, const struct ledger *l)
+{
+    bool is_unusable = in->database.system == 0 && directory_has_marker(in, MARKER_REWINDING);
+
+    if (l->system == 0 || (l->system != in->database.system && !is_unusable) ||
+        in->database.is_restored || (in->report.role == ROLE_STANDBY && !directory_is_full(in)))
+        return;
+    const struct wal_names names = wal_files_list(in, WAL_DIRECTORY);
+    uint64_t free_bytes = disk_free_bytes(wal_files_path(in, WAL_DIRECTORY, ""));
+
+    /* A copy that does not stream may need room for a clone, long before its disk is full. */
+    if (!directory_is_full(in) && names.count * l->segment_bytes / 2 <= free_bytes)
+        return;
+    uint64_t oldest = find_oldest_needed(in), count = 0;
     struct wal_range file;
 
     for (size_t i = 0; i < names.count; i++) {
         const char *name = names.items[i];
 
         if (!wal_file_parse(l, name, "", &file) || file.first == HISTORY_SEGMENT ||
-            file.end * l->segment_bytes > oldest || ledger_lacks(l, file) ||
-            wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", name)) != 0)
+            file.end * l->segment_bytes > oldest || !may_remove(in, l, name, file))
             continue;
         wal_files_remove(in, WAL_DIRECTORY, name);
         wal_files_remove(in, WAL_STATUS, instance_text(in, "%s.done", name));
         count++;
     }
     if (count > 0)
-        driver_log("the disk is full: removed %" PRIu64 " WAL files that the archive does not need",
+        driver_log("the disk is nearly full: removed %" PRIu64
+                   " WAL files that the archive does not need",
                    count);
 }

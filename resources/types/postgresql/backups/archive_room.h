@@ -15,8 +15,9 @@ bool archive_room_has_consent(struct instance *in);
 /* Withdraw that consent. Returns false if that fails, as when it has been spent already. */
 bool archive_room_spend_consent(struct instance *in);
 
-/* If the disk is full, remove the archived segments that no slot may keep. The server would do so
- * at its next checkpoint, but needs room for that first. The server must be no running primary. */
+/* If the disk is nearly full, remove the archived segments that no slot may keep. The server would
+ * do so at its next checkpoint, but needs room for that first. The server must be no running
+ * primary. */
 void archive_room_free(struct instance *in, const struct ledger *l);
 
 #endif
