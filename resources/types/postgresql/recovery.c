@@ -33,6 +33,9 @@ const char *recovery_start_server(struct instance *in, const char *role)
     /* Only a start can keep the server from following a later timeline that the archive has. */
     if (server_is_tracked())
         server_stop(in, SHUTDOWN_FAST, false);
+    if (!server_is_tracked() && !archive_prepare_standby(in))
+        return "this copy must first archive or set aside the WAL that the archive lacks: see its "
+               "warning";
     archive_hand_over(in);
     const char *fault =
         server_is_tracked() ? "the standby does not shut down" : directory_make_standby(in);
