@@ -180,7 +180,9 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
                                  .since = in->database.timeline,
                                  .timeline = in->database.timeline};
 
-    archive.progress = archiver_read_progress(in, &fresh);
+    archive.progress = archive.is_on || archive.is_always ? archiver_read_progress(in, &fresh)
+                                                          : (struct archiver_progress){0};
+    archiver_offer_skipped_segments(in, &archive.progress);
     const char *given = settings_given_value(in, "archive_mode");
 
     /* An older driver would not keep the ledger as the next primary. A setting that has only
@@ -265,8 +267,11 @@ static bool note_keep_fault(const char *fault)
 
 static const char *keep_waiting_files(struct instance *in, const struct ledger *l)
 {
-    if (!in->database.is_standby && !in->database.is_restored)
-        archiver_read_progress(in, l); /* A skipped segment must wait, too. */
+    if (!in->database.is_standby && !in->database.is_restored && ledger_is_kept_up(l)) {
+        const struct archiver_progress p = archiver_read_progress(in, l);
+
+        archiver_offer_skipped_segments(in, &p);
+    }
     return spool_keep_waiting(in, l);
 }
 
@@ -344,7 +349,9 @@ static void replace_archiver(struct instance *in, struct ledger *l, const char *
 {
     const struct wal_range own = {in->database.timeline, 1, UINT64_MAX};
     struct ledger all = *l;
+    const struct archiver_progress p = archiver_read_progress(in, l);
 
+    archiver_offer_skipped_segments(in, &p);
     ledger_owe(&all, own);
     const struct wal_files files = spool_list_owed(in, &all, 0);
 

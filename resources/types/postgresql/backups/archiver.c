@@ -11,23 +11,41 @@ static bool parse_own_file(struct instance *in, const struct ledger *l, const ch
     return wal_file_parse(l, name, ending, ret) && ret->timeline == in->database.timeline;
 }
 
-/* The server does not sync a new status file, so a power cut can undo it. The archiver then goes on
- * with later segments, and gets the skipped one only when a checkpoint is about to remove it.
- * `marked` are the segments with a status. Returns the first skipped one; UINT64_MAX: none. */
-static uint64_t offer_skipped_segments(struct instance *in, const struct ledger *l,
-                                       uint64_t *marked, size_t count)
+static bool has_begun_segment(struct instance *in, const struct ledger *l, uint64_t segment)
+{
+    return !wal_files_is_spoiled(in, WAL_DIRECTORY,
+                                 wal_file_name(l, in->database.timeline, segment, &in->arena),
+                                 segment * l->segment_bytes, l->segment_bytes);
+}
+
+/* Note the complete segments that have no status in `p`, and return the first; UINT64_MAX: none.
+ * `marked` are the numbers of those that have one. */
+static uint64_t find_skipped_segments(struct instance *in, const struct ledger *l, uint64_t *marked,
+                                      size_t count, struct archiver_progress *p)
 {
     const struct wal_names files = wal_files_list(in, WAL_DIRECTORY);
     uint64_t first = UINT64_MAX;
     struct wal_range file;
 
     qsort(marked, count, sizeof *marked, compare_u64);
-    for (size_t i = 0; i < files.count && count > 0; i++) {
+    p->skipped.items = (const char **)arena_alloc(&in->arena, (files.count + 1) * sizeof(char *));
+    for (size_t i = 0; i < files.count; i++)
+        if (parse_own_file(in, l, files.items[i], "", &file) && file.first != HISTORY_SEGMENT)
+            first = MIN(first, file.first);
+    if (first == UINT64_MAX)
+        return first;
+    /* A segment is complete once the next one is begun. Later files are recycled ones. */
+    uint64_t end = MAX(first, count > 0 ? marked[count - 1] : 0);
+
+    while (has_begun_segment(in, l, end + 1))
+        end++;
+    first = UINT64_MAX;
+    for (size_t i = 0; i < files.count; i++) {
         if (!parse_own_file(in, l, files.items[i], "", &file) || file.first == HISTORY_SEGMENT ||
-            file.first > marked[count - 1] ||
+            file.first >= end ||
             bsearch(&file.first, marked, count, sizeof *marked, compare_u64) != NULL)
             continue;
-        wal_files_mark_waiting(in, files.items[i]);
+        p->skipped.items[p->skipped.count++] = files.items[i];
         first = MIN(first, file.first);
     }
     return first;
@@ -59,7 +77,7 @@ struct archiver_progress archiver_read_progress(struct instance *in, const struc
         else
             p.next = MAX(p.next, file.end);
     }
-    uint64_t first_skipped = offer_skipped_segments(in, l, marked, count);
+    uint64_t first_skipped = find_skipped_segments(in, l, marked, count, &p);
 
     first_waiting = MIN(first_waiting, first_skipped);
     if (first_waiting != UINT64_MAX)
@@ -71,6 +89,12 @@ struct archiver_progress archiver_read_progress(struct instance *in, const struc
         p.waiting_since =
             wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", oldest));
     return p;
+}
+
+void archiver_offer_skipped_segments(struct instance *in, const struct archiver_progress *p)
+{
+    for (size_t i = 0; i < p->skipped.count; i++)
+        wal_files_mark_waiting(in, p->skipped.items[i]);
 }
 
 void archiver_skip_waiting_files(struct instance *in, struct wal_names status,

@@ -14,11 +14,16 @@ struct archiver_progress {
     bool has_history;
     uint64_t waiting;
     time_t waiting_since;
+    /* The server does not sync a new status file, so a power cut can undo it. The archiver then
+     * goes on, and gets such a segment only when a checkpoint is about to remove it. The names are
+     * in the instance's arena. */
+    struct wal_names skipped;
 };
 
-/* The copy must be a primary, or have been one when it stopped. A segment that has lost its status
- * is given back to the archiver. */
+/* The copy must be a primary, or have been one when it stopped. */
 struct archiver_progress archiver_read_progress(struct instance *in, const struct ledger *l);
+/* Have the skipped segments wait for the archiver. `p` must be fresh. */
+void archiver_offer_skipped_segments(struct instance *in, const struct archiver_progress *p);
 /* Mark the waiting files in the list `status` that `l` sees to as archived; all if `l` is NULL. */
 void archiver_skip_waiting_files(struct instance *in, struct wal_names status,
                                  const struct ledger *l);
