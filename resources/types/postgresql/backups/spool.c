@@ -1,6 +1,7 @@
 #include "resources/types/postgresql/backups/spool.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
@@ -116,6 +117,14 @@ static struct wal_files list_pg_wal(struct instance *in, const struct ledger *l,
     return files;
 }
 
+/* The ledger may not have entered the record's lineage yet, and so mean an abandoned history. */
+static bool timeline_goes_on(const struct record *r, const struct ledger *l, uint64_t timeline)
+{
+    return l->lineage == r->lineage || timeline == 1 ||
+           (timeline <= MAX(r->shared_timeline, r->forced_timeline) &&
+            ledger_shares(l, r->former_lineage, timeline));
+}
+
 struct wal_files spool_list_owed(struct instance *in, const struct ledger *l, uint64_t position)
 {
     if (l->count == 0)
@@ -137,7 +146,8 @@ struct wal_files spool_list_owed(struct instance *in, const struct ledger *l, ui
 
     count = 0;
     for (const struct wal_file *f = all.items; f < all.items + all.count; f++)
-        if (ledger_owes(l, f->range.timeline, f->range.first))
+        if (ledger_owes(l, f->range.timeline, f->range.first) &&
+            timeline_goes_on(&in->view.record, l, f->range.timeline))
             all.items[count++] = *f;
     all.count = count;
     return all;
