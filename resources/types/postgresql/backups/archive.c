@@ -490,6 +490,29 @@ static const char *find_standby_problem(struct instance *in, const struct ledger
 
 /* -------------------------------------------------------------- reconciling */
 
+/* Like archive_push_owed(). What the last primary has left is owed only once the next one runs, and
+ * full disks may prevent that. Then go on with the ledger's timeline, which has ended. */
+static uint64_t push_files(struct instance *in, struct ledger *l, const char *command,
+                           uint64_t position)
+{
+    const struct record *r = &in->view.record;
+    const struct wal_range next = {l->timeline, l->next, l->next + 1};
+
+    if (rules_primary_is_running(&in->view) || (r->timeline != 0 && r->timeline <= l->timeline) ||
+        l->next == HISTORY_SEGMENT || l->count == OWED_MAX || !ledger_is_kept_up(l) ||
+        !directory_is_full(in))
+        return archive_push_owed(in, l, command, position);
+    struct ledger more = *l;
+
+    ledger_owe(&more, next);
+    uint64_t count = archive_push_owed(in, &more, command, position);
+
+    more.next += !ledger_owes(&more, next.timeline, next.first);
+    if (ledger_settle(&more, next))
+        *l = more;
+    return count;
+}
+
 /* Archive owed files for the primary, if it cannot. A command that has begun is seen through either
  * way: a file that is archived and not noted may be refused when the primary offers it again. */
 static void help_primary(struct instance *in, struct ledger *l, const char *command)
@@ -497,7 +520,7 @@ static void help_primary(struct instance *in, struct ledger *l, const char *comm
     bool is_needed = l->needs_help != 0 || !rules_primary_is_running(&in->view);
 
     if (is_needed || archive_push_is_running())
-        archive_push_owed(in, l, is_needed ? command : NULL, archive.position);
+        push_files(in, l, is_needed ? command : NULL, archive.position);
     archive.is_helping = (is_needed || archive_push_is_running()) && archive_push_makes_progress();
 }
 

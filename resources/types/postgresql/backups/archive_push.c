@@ -155,7 +155,7 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
 
     while (next < end && wal_range_compare(next->range, push.file) <= 0)
         next++;
-    push.has_work = files.count > 0;
+    push.has_work = files.count > 0 || push.is_archived;
     push.rests &= elapsed_ms(push.since_ms) < push.again_ms;
     if (push.tool.pid != 0 || push.is_archived) {
         in->is_busy |= push.failures == 0 && elapsed_ms(push.since_ms) < BUSY_MS;
