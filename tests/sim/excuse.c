@@ -196,6 +196,12 @@ static const struct {
          "have**."},
     [EXCUSE_ASYNCHRONOUS] = {"asynchronous", "types/postgresql.md",
                              "**a failover loses what the standby lacks**"},
+    [EXCUSE_ARCHIVE_GAP] = {"archive-gap", "types/postgresql.md",
+                            "The copies delete all that waits at that moment."},
+    [EXCUSE_LOST_WAL] = {"lost-wal", "types/postgresql.md",
+                         "If the disks that had a file are lost, take a new base backup"},
+    [EXCUSE_OTHER_HISTORY] = {"other-history", "types/postgresql.md",
+                              "So take a new base backup after a forced promotion."},
 };
 
 /* Some checks are made millions of times, so a process counts on its own until it submits. */

@@ -82,8 +82,12 @@ enum excuse {
     /* The replicated PostgreSQL (tests/sim/database). */
     EXCUSE_FORCED_PROMOTION,
     EXCUSE_ASYNCHRONOUS,
+    EXCUSE_ARCHIVE_GAP,
+    EXCUSE_LOST_WAL,
+    EXCUSE_OTHER_HISTORY,
     EXCUSES,
     EXCUSES_OF_CLUSTERS = EXCUSE_FORCED_PROMOTION,
+    EXCUSES_OF_ARCHIVES = EXCUSE_ARCHIVE_GAP,
 };
 
 /* Count a check as excused if the exemption `applies`, and else as judged. Returns whether the

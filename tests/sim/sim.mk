@@ -55,8 +55,9 @@ $(BUILD)/sim/resources/link/monitor_link.o $(BUILD)/sim/resources/monitor/lease.
 # The replicated PostgreSQL: tests/sim/database/world.h. These files of its driver are real. Their
 # variables go into one section, which is swapped between the nodes: sanitizers do not allow that.
 DATABASE_DRIVER := $(addprefix $(BUILD)/database/, \
-    $(addsuffix .o,cluster driver primary promotion recovery repairs/repair round rules shutdown \
-    standby state waiting))
+    $(addsuffix .o,$(addprefix backups/,archive archive_ledger archive_push archive_room \
+    archive_watch archiver spool) cluster driver primary promotion recovery repairs/repair round rules shutdown \
+    slots/retention standby state waiting))
 $(call test_program,sim-database,sim/database/*.c sim/rng.c sim/excuse.c, \
     $(DATABASE_DRIVER) $(NET) $(BASE))
 $(BUILD)/tests/sim-database: private LINK_FLAGS = -Wl,--wrap=arena_printf

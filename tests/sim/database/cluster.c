@@ -7,14 +7,27 @@
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "resources/driver/daemon_call.h"
-#include "tests/sim/database/world.h"
+#include "tests/sim/database/wal.h"
 
 enum { ENTRIES_MAX = 16384, WRITES_MAX = 256 };
 
-enum attribute { RECORD, SECRET, REACHED, REPORT, SCORE, CONSENT, ATTRIBUTE_COUNT };
-static const char *const attribute_names[] = {"postgresql-db",  "holdfast-secret-db",
-                                              "wal-reached-db", "copy-db",
-                                              "master-db",      "accept-loss-db"};
+/* The attributes of the cluster come before those of a node. */
+enum attribute {
+    RECORD,
+    SECRET,
+    REACHED,
+    LEDGER,
+    NEEDED,
+    GAP,
+    REPORT,
+    SCORE,
+    CONSENT,
+    ATTRIBUTE_COUNT
+};
+static const char *const attribute_names[] = {
+    "postgresql-db",  "holdfast-secret-db", "wal-reached-db",
+    "wal-archive-db", "wal-needed-db",      "accept-archive-gap-db",
+    "copy-db",        "master-db",          "accept-loss-db"};
 
 struct member {
     uint64_t incarnation; /* 0: the node is down. */
@@ -94,7 +107,10 @@ static unsigned commit(const struct write *w)
           w->value != NULL ? w->value : "deleted");
     if (w->attribute == RECORD)
         note_record(w->value);
-    if (w->attribute != SCORE && w->attribute != REACHED)
+    if (w->attribute == LEDGER)
+        oracle_on_ledger();
+    if (w->attribute != SCORE && w->attribute != REACHED && w->attribute != LEDGER &&
+        w->attribute != NEEDED)
         faults_note_change();
     return last;
 }
@@ -180,6 +196,7 @@ static struct value view_value(struct node *self, struct arena *a)
         {text_value("index"), number_value(self->applied)},
         {text_value("incarnation"), number_value(self->incarnation)},
         {text_value("epoch"), number_value(s->epoch)},
+        {text_value("keeps_wal"), bool_value(world.has_archive)},
         {text_value("properties"), number_value(s->mode)},
         {text_value("attributes"), attributes_value(s->attributes, a)},
         {text_value("copies"), {.type = VALUE_ARRAY, .len = world.count, .items = copies}}};
@@ -266,7 +283,8 @@ bool cluster_recover_by_force(void)
 {
     const struct state *earlier = &states[last - between(0, last < 200 ? last : 200)];
 
-    if (earlier->attributes[RECORD] == NULL)
+    if (earlier->attributes[RECORD] == NULL ||
+        (earlier->attributes[LEDGER] == NULL && states[last].attributes[LEDGER] != NULL))
         return false;
     EACH_NODE (n)
         cluster_declare_down(n);
@@ -293,6 +311,17 @@ void cluster_set_mode(enum replication mode)
 void cluster_give_consent(const struct node *n)
 {
     append()->members[n->id].attributes[CONSENT] = xasprintf("%" PRIu64, world.record.version);
+}
+
+void cluster_accept_archive_gap(void)
+{
+    append()->attributes[GAP] = "yes";
+    trace(NULL, "#%u the operator sets %s", last, attribute_names[GAP]);
+}
+
+bool cluster_accepts_archive_gap(void)
+{
+    return states[last].attributes[GAP] != NULL;
 }
 
 bool cluster_has_consent(const struct node *n)

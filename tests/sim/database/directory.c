@@ -1,5 +1,4 @@
-/* What the driver knows as directory.h and tool.h: the data directory, initdb, pg_rewind and
- * pg_basebackup. */
+/* What the driver knows as directory.h: the data directory. */
 #include "resources/types/postgresql/directory.h"
 
 #include <sys/param.h>
@@ -7,10 +6,9 @@
 #include "resources/types/postgresql/config/node_files.h"
 #include "resources/types/postgresql/repairs/space.h"
 #include "resources/types/postgresql/tablespaces.h"
-#include "resources/types/postgresql/tool.h"
-#include "tests/sim/database/world.h"
+#include "tests/sim/database/wal.h"
 
-enum { MAJOR = 15 };
+enum { MAJOR = 15, FREE_SEGMENTS_MIN = 2 };
 
 /* ------------------------------------------------------------ the directory */
 
@@ -48,7 +46,7 @@ const char *directory_check_identity(struct instance *in)
 bool directory_wal_ends_before(struct instance *in, uint64_t position)
 {
     (void)in;
-    return (uint64_t)world.current->data.length * RECORD_BYTES < position;
+    return world.current->data.length * world.record_bytes < position;
 }
 
 const char *directory_read_history(struct instance *in, uint64_t timeline)
@@ -64,7 +62,7 @@ uint64_t directory_find_wal_end(struct instance *in, uint64_t *ret_needed)
     (void)in;
     *ret_needed = 0;
     process_hesitate();
-    return (uint64_t)world.current->data.length * RECORD_BYTES;
+    return world.current->data.length * world.record_bytes;
 }
 
 static bool *mark_of(const char *mark)
@@ -117,97 +115,34 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
         world.records[n->data.wal[i]].is_set_aside = true;
     n->data = n->new_data;
     n->data.is_standby = as_standby;
+    wal_install(n);
     directory_set_marker(in, MARKER_REWINDING, false);
     return directory_inspect_database(in);
 }
 
-/* ---------------------------------------------------------------- the tools */
+const char *controldata_field(const char *control, const char *label)
+{
+    (void)control;
+    return strstr(label, "REDO location") != NULL ? position_text(world.current->data.redo) : "";
+}
 
-const char *const *argv_join(struct instance *in, const char *const *first,
-                             const char *const *second)
+uint64_t disk_free_bytes(const char *path)
+{
+    const struct disk *disk = disk_of(world.current);
+
+    (void)path;
+    return world.has_archive ? (disk->capacity - disk->used) * SEGMENT_BYTES : UINT64_MAX;
+}
+
+bool directory_is_full(struct instance *in)
 {
     (void)in;
-    (void)second; /* Those are only options. */
-    return first;
-}
-
-void tool_start(struct instance *in, struct tool *t, const char *const *argv)
-{
-    struct node *n = world.current;
-
-    if (strcmp(argv[0], "pg_basebackup") == 0)
-        oracle_on_clone(n, &in->view.record);
-    t->pid = ++world.last_pid;
-    n->driver.tool = argv[0];
-    n->driver.tool_end_ms = world.now_ms + delay_ms(300, 3000);
-    for (; *argv != NULL; argv++)
-        if (conninfo_node(*argv) != NULL)
-            n->driver.tool_source = conninfo_node(*argv);
-}
-
-static void rewind_to(struct node *n, const struct directory *source)
-{
-    if (world.records[n->data.wal[n->data.length - 1]].timeline == source->timeline)
-        return; /* pg_rewind finds nothing to do. */
-    oracle_on_rewind(n, source);
-    n->data = *source;
-    n->is_rewound = true;
-}
-
-/* Returns whether the tool has succeeded. */
-static bool finish(struct node *n)
-{
-    const struct node *source = n->driver.tool_source;
-
-    if (strcmp(n->driver.tool, "initdb") == 0) {
-        postgres_create(&n->new_data);
-        return true;
-    }
-    if (!postgres_accepts(n, source, true))
-        return false;
-    if (strcmp(n->driver.tool, "pg_basebackup") == 0)
-        n->new_data = source->data;
-    if (strcmp(n->driver.tool, "pg_rewind") == 0)
-        rewind_to(n, &source->data);
-    return true;
-}
-
-bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret)
-{
-    (void)in;
-    (void)wait_ms;
-    *ret = (struct tool_result){.output = ""};
-    if (lasts(world.current->driver.tool_end_ms))
-        return false;
-    t->pid = 0;
-    ret->has_succeeded = finish(world.current);
-    return true;
-}
-
-struct tool_result tool_run(struct instance *in, const char *const *argv, uint32_t limit_ms)
-{
-    struct tool_result result;
-    struct tool t;
-
-    tool_start(in, &t, argv);
-    while (!tool_exited(in, &t, limit_ms, &result))
-        process_sleep(TICK_MS);
-    return result;
-}
-
-void tool_kill(struct tool *t)
-{
-    t->pid = 0;
+    return !disk_has_room(world.current, FREE_SEGMENTS_MIN);
 }
 
 /* ------------------------------------------- what has no effect on the data */
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
-
-const char *tool_error_line(struct instance *in, const char *output)
-{
-    return "the primary cannot be reached";
-}
 
 const char *directory_init_paths(struct instance *in, bool creates)
 {
@@ -227,11 +162,6 @@ const char *directory_undo_partial_promotion(struct instance *in)
 }
 
 const char *directory_run_pg_controldata(struct instance *in)
-{
-    return "";
-}
-
-const char *controldata_field(const char *control, const char *label)
 {
     return "";
 }
@@ -263,11 +193,6 @@ const char *space_query(void)
 const char *space_find_shortage(struct instance *in, const char *sizes)
 {
     return NULL;
-}
-
-bool directory_is_full(struct instance *in)
-{
-    return false;
 }
 
 bool directory_database_is_gone(struct instance *in)

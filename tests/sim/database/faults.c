@@ -2,7 +2,7 @@
  * faults, so that these come often enough to meet each other. */
 #include <sys/param.h>
 
-#include "tests/sim/database/world.h"
+#include "tests/sim/database/wal.h"
 
 enum { STRIKE_MS = 20000 };
 
@@ -60,6 +60,7 @@ static void tend_machine(struct node *n)
 static void cut_power(struct node *n)
 {
     switch_off(n, a_while());
+    wal_lose_power(n);
 }
 
 static void cut_all_power(struct node *unused)
@@ -161,7 +162,11 @@ static void empty_disk(struct node *n)
         return;
     trace(n, "the disk is empty");
     cut_power(n);
+    oracle_on_disk_loss(n);
+    disk_wipe(n);
     n->data = (struct directory){0};
+    n->slot = (struct slot){0};
+    n->role.wal = (struct wal_settings){0};
     n->is_marked_rewinding = n->is_marked_starting = false;
 }
 
@@ -263,9 +268,12 @@ void faults_choose(void)
     while (kinds == 0)
         for (unsigned i = 0; i < COUNT(faults); i++)
             kinds |= chance(faults[i].share) ? 1U << i : 0;
+    /* WAL gets lost when it changes hands, so most histories with an archive have switchovers. */
+    for (unsigned i = 0; world.has_archive && i < COUNT(faults); i++)
+        kinds |= faults[i].strike == move_promotion && chance(700) ? 1U << i : 0;
     world.lateness = chance(300) ? 0 : (unsigned)between(10, 150);
     restlessness = (unsigned)between(0, 200);
-    pause_ms = between(1000, 4000);
+    pause_ms = between(1000, world.has_archive ? 16000 : 4000);
     next_ms = world.now_ms + between(0, 5000);
     calm_ms = chance(700) ? next_ms : 0;
 }

@@ -11,7 +11,7 @@
  * A promotion that is forced or asynchronous begins a new *era*. The commits that the new primary
  * lacks stay in the old one, as do those that a deposed primary acknowledges later. They may be
  * missing, but only an asynchronous promotion allows to rewind them. */
-#include "tests/sim/database/world.h"
+#include "tests/sim/database/wal.h"
 #include "tests/sim/excuse.h"
 
 enum { ERAS_MAX = 256 };
@@ -98,6 +98,8 @@ void oracle_on_record(const struct record *former)
 
     if (oracle_record_is_outdated())
         return;
+    if (former->lineage != world.record.lineage)
+        oracle_on_lineage(cluster_has_consent(primary()));
     was_asynchronous |= world.mode == REPLICATION_ASYNCHRONOUS;
     if (world.record.timeline == 0 && (is_asynchronous || cluster_has_consent(primary())))
         begin_era(is_asynchronous);
@@ -138,7 +140,9 @@ void oracle_on_rewind(const struct node *n, const struct directory *source)
 
 void oracle_on_clone(const struct node *n, const struct record *record)
 {
-    if (n->data.system != 0 && !n->is_half_rewound && n->data.lineage == record->lineage &&
+    /* With an archive, the WAL that a cheaper repair needs may be gone. */
+    if (!world.has_archive && n->data.system != 0 && !n->is_half_rewound &&
+        n->data.lineage == record->lineage &&
         world.records[n->data.wal[n->data.length - 1]].timeline >= record->first_timeline)
         fail("%s is cloned, although it could follow the primary or be rewound", n->name);
 }
@@ -176,6 +180,8 @@ const char *oracle_complaint(void)
 
     if (has_broken_promise)
         return "no loss has shown, but the record has promised more than the standbys had";
+    if (oracle_archive_is_blocked())
+        return NULL;
     if (promoted != primary() || promoted->promotion != PROMOTION_ONLINE ||
         !promoted->server.is_primary) {
         commits_since_healing = 0;
@@ -193,6 +199,8 @@ const char *oracle_complaint(void)
     }
     if (promoted->server.released < promoted->data.length)
         return "commits wait";
+    if (oracle_archive_complaint() != NULL)
+        return oracle_archive_complaint();
     oracle_on_primary(promoted);
     return NULL;
 }

@@ -12,11 +12,10 @@
 #include "resources/types/postgresql/backups/backup.h"
 #include "resources/types/postgresql/clients/status_port.h"
 #include "resources/types/postgresql/slots/capture.h"
-#include "resources/types/postgresql/slots/retention.h"
 #include "resources/types/postgresql/takeover/rehearsal.h"
 #include "resources/types/postgresql/upkeep.h"
 #include "tests/sim/database/redirect.h"
-#include "tests/sim/database/world.h"
+#include "tests/sim/database/wal.h"
 
 enum { STACK_BYTES = 256 << 10, LAG_RECORDS_MAX = 8 };
 
@@ -70,6 +69,7 @@ void process_kill_copy(struct node *n)
     n->server = (struct server){0};
     n->is_online = n->must_stop = false;
     n->holds = 0;
+    n->archive_warning[0] = '\0';
     if (n->promotion != PROMOTION_NONE)
         n->promotion = PROMOTION_OVER;
 }
@@ -218,7 +218,7 @@ uint32_t instance_get_numeric_property(const struct instance *in, const char *na
     if (strcmp(name, "Replication") == 0)
         return world.current->driver.mode;
     if (strcmp(name, "MaxLag") == 0)
-        return LAG_RECORDS_MAX * RECORD_BYTES;
+        return (uint32_t)(LAG_RECORDS_MAX * world.record_bytes);
     if (strcmp(name, "HangTimeout") != 0)
         fail("the simulation lacks the property %s", name);
     return 20000;
@@ -254,6 +254,25 @@ void driver_log(const char *format, ...)
     va_start(args, format);
     trace_text(format, args);
     va_end(args);
+}
+
+void notice_warn(enum topic topic, const char *text)
+{
+    struct node *n = world.current;
+
+    text = text != NULL ? text : "";
+    if (topic != TOPIC_ARCHIVE)
+        return;
+    if (strcmp(n->archive_warning, text) != 0)
+        trace(n, "warning: %s", text);
+    snprintf(n->archive_warning, sizeof n->archive_warning, "%s", text);
+    if (strstr(text, "decide") != NULL)
+        oracle_on_question();
+}
+
+void upkeep_clear_notices(struct instance *in)
+{
+    archive_pause(in);
 }
 
 /* ------------------------------------------- what has no effect on the data */
@@ -304,8 +323,6 @@ bool driver_stop_obeys_locks(const struct driver *d)
 
 void driver_progress(uint32_t wait_ms, const char *format, ...) {}
 
-void notice_warn(enum topic topic, const char *text) {}
-
 void notice_inform(enum topic topic, const char *text) {}
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why) {}
@@ -318,48 +335,6 @@ const char *backup_update_lock(struct instance *in, bool is_stopping)
 {
     return NULL;
 }
-
-void upkeep_clear_notices(struct instance *in) {}
-
-void archive_reconcile(struct instance *in, uint64_t position) {}
-
-void archive_reconcile_stopped(struct instance *in) {}
-
-bool archive_prepare_standby(struct instance *in)
-{
-    return true;
-}
-
-const char *archive_prepare_repair(struct instance *in)
-{
-    return NULL;
-}
-
-const char *archive_hold(struct instance *in, bool holds)
-{
-    return NULL;
-}
-
-bool archive_has_successor(struct instance *in)
-{
-    return false;
-}
-
-void archive_hand_over(struct instance *in) {}
-
-void archive_forget_waiting_files(struct instance *in, bool are_copied) {}
-
-bool archive_can_hold(struct instance *in)
-{
-    return true;
-}
-
-bool archive_needs_this_copy(void)
-{
-    return false;
-}
-
-void retention_reconcile(struct instance *in, const uint64_t *flushed) {}
 
 void capture_wait_for_standbys(struct instance *in, uint64_t standbys) {}
 

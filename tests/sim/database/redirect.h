@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <stdint.h>
+#include <time.h>
 #include <unistd.h>
 
 int simulated_main(int argc, char **argv);
@@ -19,6 +20,7 @@ static inline int simulated_file(void)
 #ifdef SIMULATED_DRIVER
 #define main simulated_main
 #define clock_boot_ms simulated_clock_ms
+#define time(ret) ((time_t)(simulated_clock_ms() / 1000))
 #define poll simulated_poll
 #define open(path, ...) ((void)(path), simulated_file())
 #define close(fd) simulated_file()

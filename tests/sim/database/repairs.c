@@ -1,4 +1,4 @@
-/* What the driver knows as rewind.h, kept_files.h and timelines.h. pg_rewind is in directory.c. */
+/* What the driver knows as rewind.h, kept_files.h and timelines.h. pg_rewind is in tool.c. */
 #include "resources/types/postgresql/backups/timelines.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/repairs/kept_files.h"
@@ -13,6 +13,7 @@ const char *rewind_prepare(struct instance *in, const char *source)
     if (!postgres_accepts(world.current, conninfo_node(source), true))
         return "the primary does not answer";
     world.current->is_rewound = world.current->is_half_rewound = false;
+    world.current->lacks_wal_to_rewind = false;
     return directory_set_marker(in, MARKER_REWINDING, true);
 }
 
@@ -29,9 +30,9 @@ enum rewind_outcome rewind_examine(struct instance *in, bool has_succeeded)
     process_hesitate();
     if (n->is_rewound)
         return REWIND_DONE;
-    if (has_succeeded)
+    if (has_succeeded || n->lacks_wal_to_rewind)
         return REWIND_REFUSED;
-    n->is_half_rewound |= chance(HALF_DONE_PER_MILLE);
+    n->is_half_rewound |= !world.has_archive && chance(HALF_DONE_PER_MILLE);
     return n->is_half_rewound ? REWIND_HALF_DONE : REWIND_DISTURBED;
 }
 
@@ -59,4 +60,17 @@ void timelines_skip(struct instance *in, uint64_t last, const char *history)
     (void)in;
     (void)last;
     (void)history;
+}
+
+void timelines_record_taken(struct instance *in, uint64_t timeline)
+{
+    (void)in;
+    (void)timeline;
+}
+
+void timelines_offer_placeholder(struct instance *in, uint64_t timeline, bool offers)
+{
+    (void)in;
+    (void)timeline;
+    (void)offers;
 }

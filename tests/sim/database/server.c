@@ -7,9 +7,10 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "resources/types/postgresql/config/settings.h"
-#include "tests/sim/database/world.h"
+#include "tests/sim/database/wal.h"
 
 enum { WAIT_MS = 50 };
 
@@ -25,6 +26,9 @@ struct pg_result {
     } senders[NODE_COUNT_MAX];
     int sender_count;
     char history[HISTORY_BYTES];
+    bool is_removed;
+    struct slot slot;
+    unsigned redo, wal_files;
 };
 
 static struct pg_result results[NODE_COUNT_MAX], probe_results[NODE_COUNT_MAX];
@@ -37,6 +41,11 @@ static void describe(const struct node *n, struct pg_result *ret)
     ret->server = n->server;
     ret->length = n->data.length;
     ret->checkpointer_rests = !lasts(n->checkpoint_ms);
+    ret->slot = n->slot;
+    ret->redo = n->data.redo;
+    ret->wal_files = 0;
+    EACH_FILE(f, &disk_of(n)->pg_wal)
+    ret->wal_files += f->inode != NULL && f->name.segment != 0;
     ret->sender_count = 0;
     ret->senders[0] = (struct sender){.name = ""};
     EACH_NODE (standby) {
@@ -49,21 +58,51 @@ static void describe(const struct node *n, struct pg_result *ret)
     }
 }
 
+static void change_slot(struct node *n, const char *query)
+{
+    const char *advance = strstr(query, "pg_replication_slot_advance");
+
+    if (strstr(query, "pg_create_physical_replication_slot") != NULL)
+        n->slot = (struct slot){.exists = true, .held = n->data.redo};
+    else if (advance != NULL && n->slot.held != 0)
+        n->slot.held = (unsigned)MAX(n->slot.held, wal_position_parse(strstr(advance, ", '") + 3) /
+                                                       world.record_bytes);
+}
+
 struct session *server_query(struct instance *in, const char *query)
 {
     struct node *n = world.current;
 
     (void)in;
+    /* Without an archive, the driver need not know the settings, and the history is shorter. */
+    if (!world.has_archive && strstr(query, "'archive_mode'") != NULL)
+        return NULL;
+    if (strstr(query, "slot_name <> ") != NULL) /* The model has no other slots. */
+        return NULL;
     process_hesitate();
     n->driver.is_recovering = !postgres_answers(n);
     if (n->driver.server_pid == 0 || n->driver.is_recovering ||
         (!n->server.is_primary && strstr(query, "pg_current_wal") != NULL))
         return NULL;
     n->driver.answered_ms = world.now_ms;
+    if (world.has_archive)
+        change_slot(n, query);
     describe(n, &results[n->id]);
     sessions[n->id].result = &results[n->id];
     process_hesitate();
     return &sessions[n->id];
+}
+
+/* The query has the end of the name of the segment that the standby needs. */
+static bool has_removed_segment(const struct node *source, const char *query)
+{
+    char text[FILE_NAME_BYTES];
+    struct file_name name;
+
+    if (!world.has_archive)
+        return false;
+    snprintf(text, sizeof text, "00000001%.16s", strstr(query, "' AS needed") - 16);
+    return file_name_parse(text, &name) && wal_is_removed(source, name.segment);
 }
 
 /* A standby asks the primary for a history file. */
@@ -81,6 +120,7 @@ enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *qu
     }
     describe(source, r);
     directory_format_history(&source->data, timeline, r->history);
+    r->is_removed = has_removed_segment(source, query);
     s->result = r;
     return SQL_DONE;
 }
@@ -90,12 +130,9 @@ int PQntuples(const PGresult *res)
     return res->sender_count > 0 ? res->sender_count : 1;
 }
 
-static const char *position_text(unsigned length)
+static const char *position_or_null(unsigned length)
 {
-    static char text[16];
-
-    snprintf(text, sizeof text, "0/%X", length * RECORD_BYTES);
-    return length != 0 ? text : "";
+    return length != 0 ? position_text(length) : "";
 }
 
 static const char *wait_event(const struct pg_result *r)
@@ -113,16 +150,21 @@ const char *sql_text(const struct session *s, int row, const char *column)
 {
     const struct pg_result *r = s->result;
 
-    COLUMN("received", position_text(r->server.has_received ? r->length : 0));
-    COLUMN("replayed", position_text(r->server.replayed));
-    COLUMN("latest_end_lsn", position_text(r->server.stream.source != NULL ? r->length : 0));
+    COLUMN("received", position_or_null(r->server.has_received ? r->length : 0));
+    COLUMN("replayed", position_or_null(r->server.replayed));
+    COLUMN("latest_end_lsn", position_or_null(r->server.stream.source != NULL ? r->length : 0));
     COLUMN("wait_event", wait_event(r));
-    COLUMN("flushed", position_text(r->length));
+    COLUMN("flushed", position_or_null(r->length));
     COLUMN("setting", r->server.session.role.names);
     COLUMN("application_name", r->senders[row].name);
-    COLUMN("flush_lsn", position_text(r->senders[row].flushed));
+    COLUMN("flush_lsn", position_or_null(r->senders[row].flushed));
     COLUMN("history", r->history);
     COLUMN("digest", "the model's WAL is never rewritten");
+    COLUMN("command", ARCHIVE_COMMAND);
+    COLUMN("position", position_or_null(r->server.is_primary ? r->length : r->server.replayed));
+    COLUMN("reason", "wal_removed");
+    COLUMN("held", position_or_null(r->slot.held));
+    COLUMN("redo", position_or_null(r->redo));
     fail("tests/sim/database/server.c lacks the column %s", column);
 }
 
@@ -133,7 +175,9 @@ uint64_t sql_number(const struct session *s, int row, const char *column)
     (void)row;
     COLUMN("startup", server->is_primary ? 0 : (uint64_t)server->pid);
     COLUMN("receiver", server->stream.source != NULL ? (uint64_t)server->stream.receiver_pid : 0);
-    COLUMN("segment_bytes", 16 << 20);
+    COLUMN("segment_bytes", world.has_archive ? SEGMENT_BYTES : 16 << 20);
+    COLUMN("used", s->result->wal_files * SEGMENT_BYTES);
+    COLUMN("bound", server->session.role.wal.slot_bytes_max);
     fail("tests/sim/database/server.c lacks the column %s", column);
 }
 
@@ -148,7 +192,14 @@ bool sql_is_true(const struct session *s, int row, const char *column)
     COLUMN("paused", false);
     COLUMN("has_checkpoint", true);
     COLUMN("awaits_checkpoint", false);
-    COLUMN("is_removed", false);
+    COLUMN("is_removed", r->is_removed);
+    COLUMN("is_on", true);
+    COLUMN("is_always", false);
+    COLUMN("uses_library", false);
+    COLUMN("has_slot", r->slot.exists);
+    COLUMN("has_room", true);
+    COLUMN("is_unbounded", false);
+    COLUMN("is_lost", r->slot.exists && r->slot.held == 0);
     COLUMN("is_own", true);
     COLUMN("counts", r->senders[row].counts);
     COLUMN("commits_wait", server->released < r->length);
@@ -163,9 +214,10 @@ const struct limit settings_limits[LIMIT_COUNT];
 
 const char *settings_standby_conf(struct instance *in, struct upstream upstream)
 {
-    return instance_text(in, "timeline %" PRIu64 " '%s' 'ANY 1 ()'",
+    return instance_text(in, "timeline %" PRIu64 " '%s' 'ANY 1 ()'%s",
                          upstream.conninfo != NULL ? in->view.record.timeline : 0,
-                         upstream.conninfo != NULL ? upstream.conninfo : "");
+                         upstream.conninfo != NULL ? upstream.conninfo : "",
+                         upstream.uses_archive ? " restores" : "");
 }
 
 const char *settings_primary_conf(struct instance *in, struct standbys setting)
@@ -193,7 +245,10 @@ static void write_role(const char *role)
 
     process_hesitate();
     snprintf(n->role_text, sizeof n->role_text, "%s", role);
+    const struct wal_settings wal = n->role.wal;
+
     n->role = role_parse(role);
+    n->role.wal = wal;
     trace(n, "role.conf: %.32s", role);
     process_hesitate();
 }
@@ -206,6 +261,62 @@ const char *server_write_role_conf(struct instance *in, const char *role)
     server_reload();
     in->is_busy = true;
     return NULL;
+}
+
+static struct wal_settings parse_wal_settings(struct wal_settings s, const char *name,
+                                              const char *text)
+{
+    if (strcmp(name, "archive.conf") == 0)
+        s.holds_archive = text[0] != '\0';
+    else if (strcmp(name, "retention.conf") == 0)
+        s.slot_bytes_max = strtoull(strchr(text, '=') + 1, NULL, 10) << 20;
+    else if (strcmp(name, "archive-command") == 0)
+        s.knows_command = text[0] != '\0';
+    else if (strcmp(name, SPOOL_SETTINGS) == 0)
+        s.never_recycles = strstr(text, "wal_recycle = off") != NULL;
+    else if (strcmp(name, "rewind.conf") != 0)
+        fail("tests/sim/database/server.c lacks the file %s", name);
+    return s;
+}
+
+const char *settings_write(struct instance *in, const char *name, const char *text,
+                           bool *ret_changed)
+{
+    struct node *n = world.current;
+    const struct wal_settings former = n->role.wal, s = parse_wal_settings(former, name, text);
+
+    (void)in;
+    if (!world.has_archive ||
+        (s.holds_archive == former.holds_archive && s.never_recycles == former.never_recycles &&
+         s.knows_command == former.knows_command && s.slot_bytes_max == former.slot_bytes_max))
+        return NULL;
+    process_hesitate();
+    if (!disk_takes_small_files(n))
+        return "the disk is full";
+    trace(n, "%s: %.*s", name, (int)strcspn(text, "\n"), text);
+    n->role.wal = s;
+    *ret_changed = true;
+    process_hesitate();
+    return NULL;
+}
+
+char *instance_read_file(struct instance *in, const char *path)
+{
+    uint64_t bytes = world.current->role.wal.slot_bytes_max;
+
+    if (strcmp(path, "archive-command") == 0)
+        return world.current->role.wal.knows_command ? instance_text(in, "%s", ARCHIVE_COMMAND)
+                                                     : NULL;
+    if (strcmp(path, "retention.conf") != 0)
+        fail("tests/sim/database/server.c lacks the file %s", path);
+    return bytes != 0 ? instance_text(in, "max_slot_wal_keep_size = %" PRIu64 "MB\n", bytes >> 20)
+                      : NULL;
+}
+
+const char *settings_restore_command(struct instance *in)
+{
+    (void)in;
+    return world.has_restore_command ? RESTORE_COMMAND : "";
 }
 
 /* -------------------------------------------------------------- the process */
@@ -320,9 +431,13 @@ bool server_has_exited_cleanly(struct instance *in)
 void server_checkpoint(struct instance *in)
 {
     process_sleep(delay_ms(50, 1000));
+    postgres_checkpoint(world.current);
 }
 
-void server_request_checkpoint(struct instance *in) {}
+void server_request_checkpoint(struct instance *in)
+{
+    world.current->server.next_checkpoint_ms = 0;
+}
 
 /* The model's startup process sleeps only when it has read all of the WAL. */
 uint64_t server_child_read_syscalls(struct instance *in, pid_t pid)
@@ -356,15 +471,14 @@ void server_signal_by_title(struct instance *in, const char *title, const char *
 {
 }
 
-const char *settings_write(struct instance *in, const char *name, const char *text,
-                           bool *ret_changed)
+const char *settings_given_value(struct instance *in, const char *name)
 {
     return NULL;
 }
 
-const char *settings_restore_command(struct instance *in)
+const char *settings_altered_value(struct instance *in, const char *name)
 {
-    return "";
+    return NULL;
 }
 
 bool settings_have_recovery_target(struct instance *in)

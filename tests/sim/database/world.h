@@ -6,11 +6,17 @@
  *   process.c    the monitor, and resources/driver/
  *   cluster.c    the daemon: attributes, lagging replicas, and the choice of the primary's node
  *   server.c     server.h, sql.h and settings.h of the driver, over the model in postgres.c
- *   directory.c  directory.h and tool.h
+ *   directory.c  directory.h
+ *   repairs.c    rewind.h, kept_files.h and timelines.h
+ *   tool.c       tool.h
+ *   wal_files.c  backups/wal_files.h, over disk.h
  *
- * Not covered: passwords, settings other than role.conf, hangs, full or restored disks, the
- * archive, slots, and the removal of old WAL. Each history has a process of its own, so nothing is
- * freed. */
+ * Each twentieth history has an archive. Only then is the WAL in files (wal.h), which are removed
+ * or fill the disks.
+ *
+ * Not covered: passwords, the user's settings, hangs, restored disks, slots other than Holdfast's
+ * own, .partial files, and commands that lose files. Each history has a process of its own, so
+ * nothing is freed. */
 #ifndef HOLDFAST_SIM_DATABASE_WORLD_H
 #define HOLDFAST_SIM_DATABASE_WORLD_H
 
@@ -23,7 +29,7 @@ enum {
     RECORDS_MAX = 8192,
     TIMELINES_MAX = 64,
     HISTORY_BYTES = TIMELINES_MAX * 32,
-    RECORD_BYTES = 64,
+    PROGRAMS_MAX = 8,
     TICK_MS = 10,
 };
 
@@ -32,7 +38,9 @@ struct wal_record {
     unsigned timeline;
     unsigned index; /* In each WAL that has it. */
     unsigned era;   /* See oracle.c. */
-    bool is_commit, is_acknowledged;
+    unsigned previous;
+    const struct node *writer;
+    bool is_commit, is_acknowledged, is_checkpoint;
     bool is_set_aside; /* A directory that a clone has replaced has it. */
 };
 
@@ -44,8 +52,22 @@ struct directory {
     /* The newest history file, and the length of the WAL at which it says that each earlier
      * timeline was left; 0: that one is no ancestor. */
     unsigned timeline, ends[TIMELINES_MAX];
+    uint16_t births[TIMELINES_MAX]; /* The first record of each of those timelines. */
     unsigned length;
+    unsigned redo; /* The index of the checkpoint at which a recovery begins. */
     uint16_t wal[RECORDS_MAX];
+};
+
+/* The replication slot of retention.h. */
+struct slot {
+    bool exists;
+    unsigned held; /* An index of the WAL; 0: the slot is lost. */
+};
+
+/* What the driver's other files of settings say. */
+struct wal_settings {
+    bool holds_archive, never_recycles, knows_command;
+    uint64_t slot_bytes_max; /* 0: there is no bound. */
 };
 
 /* What role.conf says. */
@@ -55,6 +77,8 @@ struct role {
     unsigned quorum, members; /* Of synchronous_standby_names. */
     bool has_bare_name;       /* That setting lists a node's name without a suffix. */
     char names[128];
+    unsigned restored_timeline; /* The standby fetches it with restore_command; 0: it does not. */
+    struct wal_settings wal;
 };
 
 /* Each process of a server reads role.conf at a time of its own. */
@@ -87,6 +111,7 @@ struct server {
     bool is_mute; /* It refuses logins, but streams. */
     struct stream stream;
     uint64_t retry_ms;
+    uint64_t next_checkpoint_ms;
 };
 
 /* The order that the node has for the promotion. */
@@ -98,6 +123,18 @@ enum promotion {
     PROMOTION_OVER, /* The cluster does not know that yet. */
 };
 
+/* A program that a driver has started. */
+struct program {
+    pid_t pid; /* 0: the place is free. */
+    const char *name;
+    struct node *source;
+    uint64_t end_ms;
+    bool has_failed, has_ended;
+    /* Of a shell: the commands that it runs; NULL: none. */
+    const char *archive_command, *restore_command;
+    const struct inode *input;
+};
+
 struct node {
     unsigned id;
     char name[4];
@@ -106,8 +143,10 @@ struct node {
     struct directory data, new_data;
     char role_text[512];
     struct role role;
+    struct slot slot;
     bool is_marked_rewinding, is_marked_starting;
-    bool is_rewound, is_half_rewound; /* What the last pg_rewind has done. */
+    /* What has become of the last pg_rewind. */
+    bool is_rewound, is_half_rewound, lacks_wal_to_rewind;
 
     /* The machine. Each time is 0 if nothing is planned. */
     bool has_power, has_lease;
@@ -121,6 +160,7 @@ struct node {
     unsigned holds; /* A bit for each enum hold_kind. */
     enum promotion promotion;
     unsigned promotion_index; /* The node learns of the promotion with this entry. */
+    char archive_warning[1024];
 
     /* What the replaced files of the driver remember. It goes with the driver. */
     struct {
@@ -128,9 +168,9 @@ struct node {
         bool is_recovering;
         uint64_t answered_ms;
         enum replication mode;
-        const char *tool;
-        struct node *tool_source;
-        uint64_t tool_end_ms;
+        struct program programs[PROGRAMS_MAX];
+        uint64_t
+            tools_lineage; /* Of the record that the driver knew at its last archive_command. */
     } driver;
 
     /* Each trouble lasts until its time. */
@@ -142,6 +182,10 @@ struct world {
     uint64_t seed, now_ms;
     struct rng rng;
     bool traces, is_healed;
+    bool has_archive, has_restore_command, refuses_duplicates;
+    bool has_lost_files; /* A file was removed or overwritten since the oracle has looked. */
+    uint64_t record_bytes;
+    unsigned load;     /* In how many of a thousand ticks a primary commits. */
     unsigned lateness; /* How often in a thousand something is late. */
     struct node nodes[NODE_COUNT_MAX];
     unsigned count;
@@ -194,6 +238,8 @@ void cluster_declare_down(struct node *n);
 bool cluster_recover_by_force(void);
 void cluster_set_mode(enum replication mode);
 void cluster_give_consent(const struct node *n);
+void cluster_accept_archive_gap(void);
+bool cluster_accepts_archive_gap(void);
 bool cluster_has_consent(const struct node *n);
 bool cluster_has_score(const struct node *n);
 /* Return whether a write of the record is on its way. */
@@ -207,6 +253,10 @@ void postgres_tick(void);
 void postgres_create(struct directory *d);
 void postgres_start(struct node *n);
 void postgres_reload(struct node *n);
+/* Do a checkpoint or a restartpoint now. */
+void postgres_checkpoint(struct node *n);
+/* Do what a primary does for a base backup. Returns false if it has run out of space. */
+bool postgres_back_up(struct node *n);
 void postgres_shut_down(struct node *n);
 /* A backend has crashed, so the postmaster ends all processes, and recovers. */
 void postgres_crash(struct node *n);
@@ -222,6 +272,19 @@ bool directory_has(const struct directory *d, unsigned record);
 void directory_format_history(const struct directory *d, uint64_t timeline,
                               char text[HISTORY_BYTES]);
 bool node_has_data(const struct node *n);
+
+/* Format an index of the WAL as a position. The text lasts until the next call. */
+const char *position_text(unsigned index);
+
+/* ------------------------------------------------------------------- tool.c */
+
+/* Let the commands in the background take effect, whether or not their driver looks. */
+void tools_tick(void);
+
+/* -------------------------------------------------------------- wal_files.c */
+
+/* Get the contents of the file that a command of the node's driver names; NULL: there is none. */
+const struct inode *wal_files_open_path(const struct node *n, const char *path);
 
 /* ----------------------------------------------------------------- faults.c */
 

@@ -1,0 +1,103 @@
+/* The archive's repository, which is away at times, the archiver of a primary, and the operator who
+ * decides when the disks fill. */
+#include "base/memory.h"
+#include "tests/sim/database/wal.h"
+
+#define CONSENT_WORDS "`holdfast attribute set accept-archive-gap-db=yes`"
+
+static struct files archived;
+static bool is_away;
+static uint64_t change_ms;
+static unsigned readiness; /* How often in a thousand ticks the operator answers a question. */
+
+void repository_choose(void)
+{
+    bool are_alike = chance(300);
+
+    world.has_restore_command = chance(600);
+    world.refuses_duplicates = chance(500);
+    world.load = (unsigned)between(10, 60);
+    readiness = chance(300) ? (unsigned)between(1, 5) : 0;
+    change_ms = world.now_ms + between(2000, 20000);
+    EACH_NODE (n) {
+        disk_of(n)->capacity =
+            are_alike && n->id > 0 ? disk_of(world.nodes)->capacity : (unsigned)between(40, 120);
+        disk_of(n)->fills_to_the_brim = chance(300);
+        trace(n, "the disk holds %u segments", disk_of(n)->capacity);
+    }
+    trace(NULL, "archive_command %s duplicates, and there is %s restore_command",
+          world.refuses_duplicates ? "refuses" : "compares",
+          world.has_restore_command ? "a" : "no");
+}
+
+static void act_as_operator(void)
+{
+    EACH_NODE (n) {
+        if (strstr(n->archive_warning, CONSENT_WORDS) != NULL && chance(readiness))
+            cluster_accept_archive_gap();
+    }
+}
+
+void repository_tick(void)
+{
+    if (!world.has_archive)
+        return;
+    if (world.is_healed ? is_away : is_due(change_ms)) {
+        is_away = !is_away;
+        change_ms = world.now_ms + between(500, is_away && chance(700) ? 150000 : 15000);
+        trace(NULL, "the repository is %s", is_away ? "away" : "back");
+    }
+    if (!world.is_healed && readiness > 0)
+        act_as_operator();
+}
+
+const struct inode *repository_peek(struct file_name name)
+{
+    return files_open(&archived, name);
+}
+
+const struct inode *repository_fetch(struct file_name name)
+{
+    return is_away || !world.has_restore_command ? NULL : repository_peek(name);
+}
+
+bool repository_store(const struct node *n, struct file_name name, struct contents contents,
+                      bool is_driver)
+{
+    const struct inode *former = is_away ? NULL : repository_peek(name);
+
+    if (is_away || former != NULL)
+        return !is_away && !world.refuses_duplicates && contents_equal(former->contents, contents);
+    trace(n, "the archive gets %s from the %s", file_name_text(name),
+          is_driver ? "driver" : "server");
+    oracle_on_archiving(n, name, contents, is_driver);
+    files_link(&archived, name, xcalloc(1, sizeof(struct inode)))->inode->contents = contents;
+    return true;
+}
+
+/* History files come first. */
+static bool comes_before(struct file_name a, struct file_name b)
+{
+    if ((a.segment == 0) != (b.segment == 0))
+        return a.segment == 0;
+    return a.timeline != b.timeline ? a.timeline < b.timeline : a.segment < b.segment;
+}
+
+/* The command and the new status are one step here. A crash between them would block a command that
+ * refuses duplicates, with or without a cluster. */
+void repository_run_archiver(struct node *n)
+{
+    struct files *pg_wal = &disk_of(n)->pg_wal;
+    struct file *first = NULL;
+
+    if (!world.has_archive || is_away || n->role.wal.holds_archive ||
+        n->server.session.role.wal.holds_archive || !chance(100))
+        return;
+    EACH_FILE(f, pg_wal)
+    if (f->status == STATUS_READY && (first == NULL || comes_before(f->name, first->name)))
+        first = f;
+    if (first != NULL && first->inode == NULL)
+        file_remove(n, pg_wal, first);
+    else if (first != NULL && repository_store(n, first->name, first->inode->contents, false))
+        file_set_status(first, STATUS_DONE);
+}
