@@ -116,3 +116,12 @@ def test_the_nodes_own_maps_and_rules_admit_a_backup_tool(db: Database) -> None:
     db.set("Access=host all all samenet trust", "Access=local all all trust")
     wait_for(lambda: root_logs_in(node, "admin"), "everybody is trusted", PATIENCE_S)
     db.set("Access=host all all samenet trust")
+
+
+@long
+def test_a_data_directory_whose_path_fits_no_socket() -> None:
+    data = f"/var/lib/postgresql/{'long' * 25}/a,b"
+    with database(1, f"DataDirectory={data}", f"Settings={SETTING}=", started=False) as alone:
+        alone.nodes[0].sh(f"install -d -o postgres $(dirname {data})")
+        alone.start()
+        alone.goes_on()

@@ -140,6 +140,14 @@ def test_a_property_that_would_fail_blocks_the_plan(site: Site, lines: str, word
 
 
 @pytest.mark.long
+def test_a_path_that_a_reboot_removes_is_named(site: Site) -> None:
+    site.standby.sh("install -d -o postgres /run/logs")
+    lines = 'Settings = ["logging_collector={}", "log_directory=/run/logs"]'
+    assert nodes_with(site.plan(lines.format("on")), "change", "removes /run/logs") == ["n2"]
+    assert nodes_with(site.plan(lines.format("off")), "change", "removes") == []
+
+
+@pytest.mark.long
 @pytest.mark.parametrize(("name", "line", "words"), [
     ("pg_hba.conf", "host all @absent samenet trust", "pg_hba.conf"),
     ("pg_ident.conf", "half line", "`half line`"),

@@ -4,8 +4,11 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <libgen.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "resources/driver/standby_question.h"
 #include "resources/os/tcp_sockets.h"
 #include "resources/schema/quote.h"
@@ -100,6 +103,36 @@ static void check_log_directory(struct instance *in)
                       path, in->user);
 }
 
+/* The old manager may have made such files at each of its starts, so the next reboot would be the
+ * first start without them. */
+static void check_volatile_files(struct instance *in)
+{
+    static const struct {
+        const char *name, *enabled_by;
+    } files[] = {{"ssl_cert_file", "ssl"},      {"ssl_key_file", "ssl"},
+                 {"ssl_ca_file", "ssl"},        {"ssl_crl_file", "ssl"},
+                 {"ssl_dh_params_file", "ssl"}, {"log_directory", "logging_collector"}};
+    const char *paths = "";
+
+    for (size_t i = 0; i < COUNT(files); i++) {
+        const char *path = settings_configured_value(in, files[i].name);
+        struct statfs disk;
+
+        if (path == NULL || path[0] != '/' || statfs(path, &disk) != 0 ||
+            disk.f_type != TMPFS_MAGIC)
+            continue;
+        const char *is_used = trial_setting(in, files[i].enabled_by);
+
+        if (is_used != NULL && strcmp(is_used, "on") == 0)
+            paths = finding_append(in, paths, path);
+    }
+    if (paths[0] != '\0')
+        finding_print(in, FINDING_CHANGE,
+                      "a reboot removes %s, which the server needs to start: use a path on a disk, "
+                      "unless something other than the old manager restores that at boot",
+                      paths);
+}
+
 /* A refused line may have a password in any form, so only its name and its origin are kept. */
 static const char *hide_refused_value(struct instance *in, const char *fault)
 {
@@ -134,6 +167,7 @@ static void try_start(struct instance *in, const char *control, struct old_serve
     }
     trial_start(in, control);
     check_log_directory(in);
+    check_volatile_files(in);
     if (old != NULL)
         changes_print(in, old, has_peers);
 }
