@@ -242,8 +242,21 @@ static const char *compose_settings(struct instance *in, const struct node_setti
                          text);
 }
 
+/* The server logs each missing file whenever it reads its settings, also if an older driver has
+ * started it. */
+static void create_included_files(struct instance *in)
+{
+    static const char *const names[] = {"retention.conf", "capture.conf", "archive.conf",
+                                        "login.conf", SPOOL_SETTINGS};
+
+    for (size_t i = 0; i < COUNT(names); i++)
+        if (access(work_path(in, names[i]), F_OK) != 0)
+            settings_write(in, names[i], "", &(bool){false});
+}
+
 const char *settings_update(struct instance *in, bool *ret_changed)
 {
+    create_included_files(in);
     const struct node_settings own = node_files_read_settings(in);
     const char *old = instance_read_file(in, work_path(in, "postgresql.conf"));
     const char *fault = undo_alter_system(in, ret_changed);
@@ -252,10 +265,6 @@ const char *settings_update(struct instance *in, bool *ret_changed)
         return fault != NULL ? fault : own.fault;
     const char *text = compose_settings(in, &own);
 
-    /* COMPAT(level 6): the server of an older driver would log at each reload that it is missing.
-     */
-    if (access(work_path(in, "login.conf"), F_OK) != 0)
-        settings_write(in, "login.conf", "", &(bool){false});
     if (old == NULL || strcmp(old, text) != 0)
         fault = validate_settings(in, text);
     return fault != NULL ? fault : settings_write(in, "postgresql.conf", text, ret_changed);
@@ -383,17 +392,12 @@ static const char *const *prepare_login_options(struct instance *in)
 
 const char *settings_prepare_start(struct instance *in, const char *role, const char *const **ret)
 {
-    static const char *const included[] = {"retention.conf", "capture.conf", "archive.conf",
-                                           SPOOL_SETTINGS};
     const char *conf = work_path(in, "postgresql.conf"), *rules = work_path(in, "pg_hba.conf");
     bool changed = false;
     const char *fault = settings_write(in, "role.conf", role, &changed);
 
     if (fault == NULL)
         fault = access_prepare_start(in);
-    for (size_t i = 0; i < COUNT(included); i++) /* The server would log each missing file. */
-        if (access(work_path(in, included[i]), F_OK) != 0)
-            settings_write(in, included[i], "", &changed);
     if (fault != NULL)
         return fault;
     fault = settings_update(in, &changed);
