@@ -115,6 +115,10 @@ bool wal_files_is_spoiled(struct instance *in, enum wal_place place, const char 
     const struct file *f = find_file(world.current, place, name);
 
     (void)in;
+    EACH_FILE(other, &disk_of(world.current)->pg_wal)
+    if (place == WAL_SPOOL && f != NULL && other->inode == f->inode &&
+        other->name.segment != f->name.segment)
+        return true;
     return f == NULL || bytes != SEGMENT_BYTES ||
            world.records[f->inode->contents.records[0]].index * world.record_bytes != position;
 }

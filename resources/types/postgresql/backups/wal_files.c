@@ -91,6 +91,27 @@ time_t wal_files_written_at(struct instance *in, enum wal_place place, const cha
     return stat(wal_files_path(in, place, name), &status) == 0 ? status.st_mtime : 0;
 }
 
+/* Return whether pg_wal has the spool's file under another name, where it is going to be
+ * overwritten. A checkpoint that was under way when the link was made has not heard of
+ * wal_recycle=off. */
+static bool is_recycled(struct instance *in, const char *name, const struct stat *file)
+{
+    const char *own = strrchr(name, '/') + 1;
+    struct stat other;
+
+    if (file->st_nlink < 2 || access(wal_files_path(in, WAL_DIRECTORY, own), F_OK) == 0)
+        return false;
+    const struct wal_names names = wal_files_list(in, WAL_DIRECTORY);
+
+    for (size_t i = 0; i < names.count; i++)
+        if (strcmp(names.items[i], own) > 0 &&
+            stat(wal_files_path(in, WAL_DIRECTORY, names.items[i]), &other) == 0 &&
+            other.st_ino == file->st_ino && other.st_dev == file->st_dev &&
+            strlen(names.items[i]) == SEGMENT_NAME_LENGTH)
+            return true;
+    return false;
+}
+
 bool wal_files_is_spoiled(struct instance *in, enum wal_place place, const char *name,
                           uint64_t position, uint64_t bytes)
 {
@@ -101,7 +122,8 @@ bool wal_files_is_spoiled(struct instance *in, enum wal_place place, const char 
     if (fd < 0)
         return errno == ENOENT;
     bool is_spoiled =
-        (fstat(fd, &status) == 0 && (uint64_t)status.st_size != bytes) ||
+        (fstat(fd, &status) == 0 && ((uint64_t)status.st_size != bytes ||
+                                     (place == WAL_SPOOL && is_recycled(in, name, &status)))) ||
         (read(fd, &header, sizeof header) == sizeof header && header.position != position);
 
     close(fd);
