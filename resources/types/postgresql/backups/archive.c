@@ -49,10 +49,11 @@ static struct {
     uint64_t segment_bytes;
     struct archiver_progress progress;
     uint64_t looked_ms;
-    uint64_t whole_ms;  /* When nothing was owed last. */
-    uint64_t tended_ms; /* When the spool was last brought up to date. */
-    uint64_t position;  /* How far the running server had flushed its WAL; 0: unknown. */
-    uint64_t kept;      /* The number of files in the spool. */
+    uint64_t whole_ms;        /* When nothing was owed last. */
+    uint64_t tended_ms;       /* When the spool was last brought up to date. */
+    uint64_t tended_timeline; /* The primary's timeline at that time. */
+    uint64_t position;        /* How far the running server had flushed its WAL; 0: unknown. */
+    uint64_t kept;            /* The number of files in the spool. */
     uint64_t
         checkpointed; /* The archiver's progress at the last checkpoint that was to make room. */
     bool is_helping;
@@ -267,10 +268,18 @@ static bool note_keep_fault(const char *fault)
 
 static const char *keep_waiting_files(struct instance *in, const struct ledger *l)
 {
+    uint64_t timeline = in->database.timeline;
+
     if (!in->database.is_standby && !in->database.is_restored && ledger_is_kept_up(l)) {
         const struct archiver_progress p = archiver_read_progress(in, l);
 
         archiver_offer_skipped_segments(in, &p);
+        /* The WAL may end exactly with a segment. The next primary shows that by owing it. */
+        if (p.last != 0 && ledger_owes(l, timeline, p.last) &&
+            ledger_shares(l, in->database.lineage, timeline) &&
+            !archiver_has_status(in, l, p.last) &&
+            !directory_wal_ends_before(in, (p.last + 1) * l->segment_bytes))
+            wal_files_mark_waiting(in, wal_file_name(l, timeline, p.last, &in->arena));
     }
     return spool_keep_waiting(in, l);
 }
@@ -334,8 +343,10 @@ static bool give_up_if_asked(struct instance *in, struct ledger *l)
 /* `l` must be as the cluster has stored it. */
 static void tend_spool(struct instance *in, const struct ledger *l)
 {
-    if (elapsed_ms(archive.tended_ms) < LOOK_EVERY_MS)
+    if (elapsed_ms(archive.tended_ms) < LOOK_EVERY_MS &&
+        in->view.record.timeline <= archive.tended_timeline)
         return;
+    archive.tended_timeline = in->view.record.timeline;
     archive.tended_ms = clock_boot_ms();
     if (server_is_tracked())
         note_keep_fault(spool_keep_lacking(in, l, archive.position));

@@ -39,6 +39,7 @@ static uint64_t find_skipped_segments(struct instance *in, const struct ledger *
 
     while (has_begun_segment(in, l, end + 1))
         end++;
+    p->last = end;
     first = UINT64_MAX;
     for (size_t i = 0; i < files.count; i++) {
         if (!parse_own_file(in, l, files.items[i], "", &file) || file.first == HISTORY_SEGMENT ||
@@ -89,6 +90,14 @@ struct archiver_progress archiver_read_progress(struct instance *in, const struc
         p.waiting_since =
             wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", oldest));
     return p;
+}
+
+bool archiver_has_status(struct instance *in, const struct ledger *l, uint64_t segment)
+{
+    const char *name = wal_file_name(l, in->database.timeline, segment, &in->arena);
+
+    return wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", name)) != 0 ||
+           wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.done", name)) != 0;
 }
 
 void archiver_offer_skipped_segments(struct instance *in, const struct archiver_progress *p)

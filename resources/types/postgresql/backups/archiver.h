@@ -18,10 +18,13 @@ struct archiver_progress {
      * goes on, and gets such a segment only when a checkpoint is about to remove it. The names are
      * in the instance's arena. */
     struct wal_names skipped;
+    uint64_t last; /* The newest segment, which may be incomplete; 0: there is none. */
 };
 
 /* The copy must be a primary, or have been one when it stopped. */
 struct archiver_progress archiver_read_progress(struct instance *in, const struct ledger *l);
+/* Return whether a segment of the copy's newest timeline waits, or is archived. */
+bool archiver_has_status(struct instance *in, const struct ledger *l, uint64_t segment);
 /* Have the skipped segments wait for the archiver. `p` must be fresh. */
 void archiver_offer_skipped_segments(struct instance *in, const struct archiver_progress *p);
 /* Mark the waiting files in the list `status` that `l` sees to as archived; all if `l` is NULL. */
