@@ -547,6 +547,11 @@ void archive_reconcile(struct instance *in, uint64_t position)
     archive.position = position;
     /* A new primary needs its links at once: pg_rewind truncates these files on its predecessor. */
     tend_spool(in, &l);
+    /* A handover can last long, and its standbys link their files under the new lineage. */
+    if (holds && l.system != 0 && l.lineage != in->database.lineage) {
+        begin_lineage(in, &l);
+        write_ledger(in, &l);
+    }
     if (holds)
         return;
     archive_hold(in, false);
