@@ -161,9 +161,8 @@ static enum driver_outcome reconcile_copy(struct instance *in, const struct copy
     if (in->view.count > 0 && server_is_tracked() && server_last_query_error() != NULL)
         upkeep_sync_configuration(in, false);
     enum fitness fitness = assess_promotion_fitness(in);
-    /* A start on a full disk would only interrupt the archiving that makes room. */
-    bool makes_room =
-        fitness == FITNESS_DISK_FULL && !server_is_tracked() && archive_needs_this_copy();
+    /* A promotion on a full disk would only interrupt the archiving that makes room. */
+    bool makes_room = fitness == FITNESS_DISK_FULL && archive_needs_this_copy();
 
     update_status_from_database(in);
     if (cluster_publish_own_status(in))

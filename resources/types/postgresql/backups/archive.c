@@ -29,8 +29,9 @@ enum {
     RELOAD_MS = 200,
     FINISH_MS = 5000,
     POLL_MS = 10,
-    PATIENCE_MS = 3000, /* Files that are owed for this long are reported. */
-    WAITING_S = 60,     /* The primary's own files are reported after this long. */
+    PATIENCE_MS = 3000,  /* Files that are owed for this long are reported. */
+    UNSERVED_MS = 30000, /* A promotion that takes this long may be waiting for room. */
+    WAITING_S = 60,      /* The primary's own files are reported after this long. */
 };
 
 static const char settings_query[] =
@@ -52,6 +53,7 @@ static struct {
     uint64_t whole_ms;        /* When nothing was owed last. */
     uint64_t tended_ms;       /* When the spool was last brought up to date. */
     uint64_t tended_timeline; /* The primary's timeline at that time. */
+    uint64_t served_ms;       /* When another copy was last seen running as the primary. */
     uint64_t position;        /* How far the running server had flushed its WAL; 0: unknown. */
     uint64_t kept;            /* The number of files in the spool. */
     uint64_t
@@ -511,7 +513,7 @@ static uint64_t push_files(struct instance *in, struct ledger *l, const char *co
 
     if (rules_primary_is_running(&in->view) || (r->timeline != 0 && r->timeline <= l->timeline) ||
         l->next == HISTORY_SEGMENT || l->count == OWED_MAX || !ledger_is_kept_up(l) ||
-        !directory_is_full(in))
+        (!directory_is_full(in) && elapsed_ms(archive.served_ms) < UNSERVED_MS))
         return archive_push_owed(in, l, command, position);
     struct ledger more = *l;
 
@@ -530,6 +532,8 @@ static void help_primary(struct instance *in, struct ledger *l, const char *comm
 {
     bool is_needed = l->needs_help != 0 || !rules_primary_is_running(&in->view);
 
+    if (rules_primary_is_running(&in->view) || archive.served_ms == 0)
+        archive.served_ms = clock_boot_ms();
     if (is_needed || archive_push_is_running())
         push_files(in, l, is_needed ? command : NULL, archive.position);
     archive.is_helping = (is_needed || archive_push_is_running()) && archive_push_makes_progress();
@@ -545,6 +549,7 @@ void archive_reconcile(struct instance *in, uint64_t position)
     if (l.count == 0 || archive.whole_ms == 0 || !is_primary)
         archive.whole_ms = clock_boot_ms();
     archive.position = position;
+    archive.served_ms = is_primary ? 0 : archive.served_ms;
     /* A new primary needs its links at once: pg_rewind truncates these files on its predecessor. */
     tend_spool(in, &l);
     /* A handover can last long, and its standbys link their files under the new lineage. */
