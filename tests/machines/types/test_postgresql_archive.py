@@ -119,6 +119,15 @@ def test_the_next_primary_archives_what_a_lost_one_has_left(db):
 
 
 @long
+def test_a_segment_whose_status_a_power_cut_has_undone_is_archived(db):
+    primary = db.whole()[0]
+    with archive_away(db):
+        fill_segments(db, 3)
+        primary.sh(f"cd {DATA}/pg_wal/archive_status && rm $(ls *.ready | tail -n 2 | head -n 1)")
+    assert_restore_has_all(db)
+
+
+@long
 @pytest.mark.parametrize("can_restore", [True, False])
 def test_a_file_that_is_archived_already_holds_up_no_other(db, can_restore):
     lost, *others = db.whole()
