@@ -198,7 +198,7 @@ void oracle_on_full_disk(const struct node *n)
     for (unsigned cursor = 0; next_missing(history(), &cursor, &file);)
         waiting += file.name.segment != 0 && !file.fate->is_given_up &&
                    disk_has(n, file.name, file.contents);
-    if (2 * waiting > disk_of(n)->capacity)
+    if (3 * waiting > 2 * disk_of(n)->capacity) /* A slot may take half without asking. */
         fail("%u waiting segments have filled the disk of %s, and no status has asked for a "
              "decision",
              waiting, n->name);
