@@ -104,14 +104,14 @@ def test_a_source_that_keeps_crashing_causes_no_clone(db):
 
 
 @long
-@pytest.mark.parametrize("script", ["exit 1", f": >{DATA}/pg_xact/0000; exit 1"],
-                         ids=["refuses", "stops halfway"])
-def test_a_rewind_that_cannot_succeed_ends_in_a_clone_that_keeps_the_logs(db, script):
+@pytest.mark.parametrize("written, runs", [(f"pg_wal/{1:08X}{0:08X}{255:08X}", "3"),
+                                           ("pg_xact/0000", "1")], ids=["fetches", "overwrites"])
+def test_a_rewind_that_cannot_succeed_ends_in_a_clone_that_keeps_the_logs(db, written, runs):
     kept, lost, source, _ = lose_primary_that_ran_ahead(db)
-    with hook(source, "before", f"echo >>{HOOKS}/runs; {script}"):
+    with hook(source, "before", f"echo >>{HOOKS}/runs; : >{DATA}/{written}; exit 1"):
         power_on(lost)
         assert_is_repaired(db, lost)
-        assert source.sh(f"wc -l <{HOOKS}/runs") == ("3" if script == "exit 1" else "1")
+        assert source.sh(f"wc -l <{HOOKS}/runs") == runs
     assert len(replaced(lost)) == len(kept) + 1
 
 
@@ -152,4 +152,20 @@ def test_a_rewound_copy_outlasts_the_loss_of_its_source(db, event):
                 wait_for(lambda: len(db.commits) > commits + 600, "12 s have passed", PATIENCE_S)
     assert_is_repaired(db, lost)
     db.set("HangTimeout=20000")
+    assert replaced(lost) == kept
+
+
+@long
+def test_a_rewind_connects_with_the_certificates_that_it_has_set_aside(db):
+    as_postgres(db.whole()[0], "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db "
+                               f"-keyout {HOOKS}/server.key -out {HOOKS}/server.crt 2>/dev/null")
+    for node in db.nodes:
+        as_postgres(node, f"cp -p {HOOKS}/server.* {DATA}")
+    db.set("Settings+=ssl=on")
+    for node in db.nodes:
+        wait_for(lambda n=node: db.local(n, "SHOW ssl") == "on", "the server offers TLS")
+    db.set("ReplicationOptions=sslmode=verify-ca", "ReplicationOptions=sslrootcert=server.crt")
+    kept, lost, _, _ = lose_primary_that_ran_ahead(db)
+    power_on(lost)
+    assert_is_repaired(db, lost)
     assert replaced(lost) == kept
