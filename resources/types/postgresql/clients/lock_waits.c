@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/format/shell_quote.h"
 #include "base/os/tree.h"
 #include "base/text.h"
 
@@ -37,7 +38,7 @@ const char *lock_waits_ask(struct instance *in, struct session *s)
         return instance_text(in,
                              "The replay waits for that lock behind the process %s: let that "
                              "finish, or run `kill %s` on this node",
-                             ahead, ahead);
+                             ahead, shell_word(ahead).text);
     if (sql_is_true(s, 0, "is_replayed"))
         return "A transaction of the primary holds it: end that transaction";
     if (pid[0] == '\0')
@@ -46,9 +47,10 @@ const char *lock_waits_ask(struct instance *in, struct session *s)
         return instance_text(in,
                              "The process %s waits for that lock behind the process %s, and all "
                              "others behind it: let them finish, or run `kill %s` on this node",
-                             pid, ahead, pid);
-    return instance_text(
-        in, "The process %s holds it: let that finish, or run `kill %s` on this node", pid, pid);
+                             pid, ahead, shell_word(pid).text);
+    return instance_text(in,
+                         "The process %s holds it: let that finish, or run `kill %s` on this node",
+                         pid, shell_word(pid).text);
 }
 
 /* ------------------------------------------------------------ by the processes */
