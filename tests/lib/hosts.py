@@ -13,7 +13,7 @@ import pathlib
 import re
 import secrets
 import socket
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import msgpack
@@ -174,12 +174,13 @@ def config(own: Machine, peers: list[Machine], lease_ms: int | None) -> str:
 @contextlib.contextmanager
 def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
             clients: int = 0, shared_mounts: bool = True,
-            enabled: bool = True, release: pathlib.Path | None = None) -> Iterator[list[Host]]:
+            enabled: bool = True, release: pathlib.Path | None = None,
+            equip: Callable[[Machine], None] = lambda machine: None) -> Iterator[list[Host]]:
     """`count` nodes that are Up, then `clients` machines that are no nodes. `lease_ms` None: the
     default profile's. `shared_mounts` False: until a reboot, mounts are private as in a container.
     `enabled` False: a boot does not start the node, so a test can first plug in its disks.
-    `release`: the nodes begin with the programs of that checkout."""
-    with site(count + clients) as machines:
+    `release`: the nodes begin with the programs of that checkout. `equip`: see site()."""
+    with site(count + clients, equip=equip) as machines:
         hosts = [Host(machine) for machine in machines]
         nodes = machines[:count]
         at_once(nodes, lambda machine: Host(machine).install(nodes, lease_ms, release))

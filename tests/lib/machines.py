@@ -103,6 +103,10 @@ mount -t devpts -o newinstance,ptmxmode=0666,mode=620 devpts "$root/dev/pts"
 mount -t tmpfs tmpfs "$root/dev/shm"
 mkdir -p "$root/shared"
 mount --bind "$1/../shared" "$root/shared"
+[ ! -e "$1/mount_points" ] || while read -r path; do
+    mkdir -p "$root$path"
+    mount --bind "$1/disks$path" "$root$path"
+done <"$1/mount_points"
 ln -s pts/ptmx "$root/dev/ptmx"
 ln -s /proc/self/fd "$root/dev/fd"
 cd "$root"
@@ -336,6 +340,21 @@ class Machine:
         rebooted on the same machine."""
         self.site.inside(self.folder / "product_uuid").write_text(f"{uuid.uuid4()}\n")
 
+    def add_disk(self, path: str, owner: str, megabytes: int) -> None:
+        """From its next boot on, it has a file system at `path`, which outlasts a power cut."""
+        self.site.run(f"""
+            mount --mkdir -t tmpfs -o size={megabytes}m,mode=755 tmpfs {self.folder}/disks{path}
+            chown {owner}: {self.folder}/disks{path}
+            echo {path} >>{self.folder}/mount_points""")
+
+    def resize_disk(self, path: str, megabytes: int) -> None:
+        self.site.run(f"mount -o remount,size={megabytes}m {self.folder}/disks{path}")
+
+    def disk_usage(self, path: str) -> float:
+        """How full a disk of add_disk() is, from 0 to 1."""
+        usage = shutil.disk_usage(self.site.inside(self.folder / f"disks{path}"))
+        return usage.used / usage.total
+
     def fill_disk(self, is_full: bool = True) -> None:
         """Leaves no free block on its root file system."""
         used = f"$(df -B1 --output=used {self.folder} | tail -n 1 | tr -d ' ')"
@@ -438,12 +457,15 @@ def at_once(machines: list[Machine], work: Callable[[Machine], Got]) -> list[Got
 
 
 @contextlib.contextmanager
-def site(count: int, image: pathlib.Path = OWN_ROOT) -> Iterator[list[Machine]]:
-    """Machines n1, n2, ... that have booted. They know each other as node1.example and so on."""
+def site(count: int, image: pathlib.Path = OWN_ROOT,
+         equip: Callable[[Machine], None] = lambda machine: None) -> Iterator[list[Machine]]:
+    """Machines n1, n2, ... that have booted. They know each other as node1.example and so on.
+    `equip` is called for each before its first boot."""
     place = Site(image)
     try:
         machines = [place.add(f"n{number}") for number in range(1, count + 1)]
         for machine in machines:
+            equip(machine)
             # As Debian's installer has it: a machine's own name leads to itself alone.
             hosts = [f"{'127.0.1.1' if other == machine else other.address} "
                      f"node{number}.example node{number}"

@@ -10,12 +10,12 @@ import shlex
 import subprocess
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import psycopg2
 from hosts import ROOMY_LEASE_MS, Host, cluster, wait_for
-from machines import NETWORK, at_once
+from machines import NETWORK, Machine, at_once
 from safety import assert_safe
 
 ADDRESS = f"{NETWORK}.80"
@@ -220,8 +220,9 @@ def without_wal(*nodes: Host) -> Iterator[None]:
 
 @contextlib.contextmanager
 def database(count: int = 3, *properties: str, lease_ms: int | None = ROOMY_LEASE_MS,
-             started: bool = True) -> Iterator[Database]:
-    with cluster(count, lease_ms=lease_ms) as nodes:
+             started: bool = True,
+             equip: Callable[[Machine], None] = lambda machine: None) -> Iterator[Database]:
+    with cluster(count, lease_ms=lease_ms, equip=equip) as nodes:
         db = Database(nodes)
         try:
             db.define(*properties)
