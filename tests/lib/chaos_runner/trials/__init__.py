@@ -7,7 +7,7 @@ Playing one trial:
   acts.py        what an operator does              scene.py       what the trial knows meanwhile
   clients.py     the users of the services          job.py         the user of a scheduled job
   duty.py        when the cluster owes service      record.py      what was seen
-  archive.py     a database's WAL archive
+  archive.py     a database's WAL archive           backlog.py     a long outage of that archive
 
 Judging its record:
   judges.py      the six judges                     exemptions.py  what they excuse, and why

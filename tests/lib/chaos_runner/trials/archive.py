@@ -18,7 +18,7 @@ from .manual import postgresql_version
 from .record import Look
 
 DATA = "/var/lib/postgresql/server"
-SCRATCH = "/var/lib/postgresql/restored"
+SCRATCH = "/var/tmp/restored"
 EXAMPLE = "/usr/share/holdfast/postgresql.toml"
 # A step that sets the property Settings must repeat these, since it replaces the whole list.
 SETTINGS = ["archive_mode=on", "archive_command=pgbackrest --stanza=db archive-push %p",
@@ -45,6 +45,7 @@ def as_postgres(script: str) -> str:
 class Archive:
     def __init__(self, lab: Lab):
         self.lab = lab
+        self.settings = list(SETTINGS)
 
     def run(self, host: Host, script: str) -> Optional[str]:
         """Runs it as `postgres`. Returns its output, or None if it has failed."""
@@ -58,7 +59,8 @@ class Archive:
         host.write("/etc/pgbackrest.conf", CONFIG)
         line, example = 'type = "postgresql"\n', host.path(EXAMPLE).read_text()
         assert line in example, f"{EXAMPLE} has changed; adapt the workload"
-        host.write(EXAMPLE, example.replace(line, f"{line}Settings = {json.dumps(SETTINGS)}\n"))
+        settings = f"Settings = {json.dumps(self.settings)}\n"
+        host.write(EXAMPLE, example.replace(line, line + settings))
 
     def back_up(self, primary: Host) -> None:
         primary.sh(f"install -d -o postgres {REPOSITORY}")
@@ -106,14 +108,13 @@ class Archive:
         while True:
             host = primary()
             segments[host.name] = segments.get(host.name) or self.switch_segment(host)
-            if not (lag := self.lag(host, segments[host.name], look())):
+            if not (lag := self.lag(host, segments[host.name], look())) or self.lab.now() > end:
                 break
-            if self.lab.now() > end:
-                return [f"the WAL archive does not catch up: {lag}"]
             time.sleep(0.5)
+        late = [f"the WAL archive does not catch up: {lag}"] * bool(lag)
         if (restored := self.restore(host)) is None:
-            return ["the database cannot be restored from its archive; see the transcript"]
+            return [*late, "the database cannot be restored from its archive; see the transcript"]
         self.lab.note(f"the restored database has {len(restored)} commits; "
                       f"{len(acknowledged)} were acknowledged before the switch")
-        return [f"after a restore from the archive, {loss}"
-                for loss in lost_commits(acknowledged, restored)]
+        return late + [f"after a restore from the archive, {loss}"
+                       for loss in lost_commits(acknowledged, restored)]

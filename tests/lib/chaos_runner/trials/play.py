@@ -69,8 +69,7 @@ class Play:
             self.set_up()
             is_set_up()
             self.begin(stack)
-            for step in self.trial.steps:
-                self.play(step)
+            self.play_steps()
             self.heal()
             self.aftershock()
             self.finish()
@@ -81,10 +80,15 @@ class Play:
         lab, kinds = self.lab, self.trial.kinds()
         hosts = [lab.build(has_disk_faults=bool({"slow-disk", "hung-disk"} & set(kinds)))
                  for _ in range(lab.shape.nodes + ("join" in kinds))]
+        for host in hosts:
+            self.equip(host)
         lab.connect()
         lab.start(hosts[:lab.shape.nodes])
         self.spare = hosts[-1] if "join" in kinds else None
         self.workload.set_up()
+
+    def equip(self, host: Host) -> None:
+        """Gives a machine further hardware, before its first boot."""
 
     def begin(self, stack: contextlib.ExitStack) -> None:
         lab, first = self.lab, self.lab.hosts[0]
@@ -260,6 +264,10 @@ class Play:
         lost = {host.name: {"power-cut"} for host in hosts}
         return bool(event.target) and owner not in hosts \
             and now._replace(nodes={**now.nodes, **lost}).can_serve()
+
+    def play_steps(self) -> None:
+        for step in self.trial.steps:
+            self.play(step)
 
     def play(self, step: tuple[Event, ...]) -> None:
         forecasts = self.forecasts(step)

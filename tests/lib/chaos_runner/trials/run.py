@@ -3,6 +3,7 @@
   tests/tools/trials --ci                           those of tests/trials/ci.txt
   tests/tools/trials --gate                         those of tests/trials/gate.txt
   tests/tools/trials --from SEED [--seconds N]      the others, in an order drawn from the seed
+  tests/tools/trials --backlog SEED                 a WAL archive is away until the disks fill
   tests/tools/trials 'nginx: power-cut owner' ...   these trials
   tests/tools/trials                                all trials; goes on where it has stopped
 
@@ -39,7 +40,7 @@ import machines
 from guests import why_no_guests
 from scsi_disks import why_no_scsi_disks
 
-from . import catalog
+from . import backlog, catalog
 from .line import KINDS, TARGETS, WORKLOADS, Trial, parse
 from .play import Play
 from .results import Result, folder_of, measured_figures, print_summary, read_result, verdict_text
@@ -110,6 +111,7 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
     which.add_argument("--ci", dest="fixed_list", action="store_const", const="ci.txt")
     which.add_argument("--gate", dest="fixed_list", action="store_const", const="gate.txt")
     which.add_argument("--from", dest="seed", type=int)
+    which.add_argument("--backlog", type=int)
     parser.add_argument("--only", default="*")
     parser.add_argument("--jobs", type=int, default=5 * len(os.sched_getaffinity(0)))
     parser.add_argument("--seconds", type=float, default=math.inf)
@@ -126,6 +128,8 @@ def parse_options(arguments: list[str]) -> argparse.Namespace:
 
 def main(arguments: list[str]) -> int:
     options = parse_options(arguments)
+    if options.backlog is not None and not options.help:
+        return backlog.play_and_judge(options.backlog) if playable([backlog.OUTAGE]) else 77
     try:
         trials = choose(options)
         catalog.entries(), catalog.figures()  # A mistake in a list must not wait for a verdict.
