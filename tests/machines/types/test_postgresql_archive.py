@@ -1,88 +1,21 @@
 """The WAL archive of the type `postgresql` through changes of the primary, judged by restores. The
 archive command is that of PostgreSQL's manual, which refuses a file that the archive has."""
-import contextlib
-
 import pytest
 from hosts import wait_for
-from replicated.database import (DATA, PATIENCE_S, PROGRAMS, as_postgres, database, offline, online,
-                                 outdate, power_on, replaced)
+from replicated.archives import (ARCHIVE, ARCHIVING, RESTORE, archive_all, archive_away, archiving,
+                                 assert_restore_has_all, fill_segments, prepare_recovery)
+from replicated.database import (DATA, PROGRAMS, as_postgres, offline, online, outdate, power_on,
+                                 replaced)
 
 pytestmark = pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")
 long = pytest.mark.long
-ARCHIVE = "/shared/archive"
-ARCHIVING = ["archive_mode=on", f"archive_command=test ! -f {ARCHIVE}/%f && cp %p {ARCHIVE}/%f"]
-RESTORE = f"restore_command=cp {ARCHIVE}/%f %p"
 HOLE = "the archive may lack"
-
-
-@contextlib.contextmanager
-def archiving(count=3, settings=(*ARCHIVING, RESTORE)):
-    with database(count, *(f"Settings={one}" for one in settings), lease_ms=5000,
-                  started=False) as db:
-        db.nodes[0].sh(f"install -d -o postgres {ARCHIVE} /shared/backups")
-        db.start()
-        primary = db.whole()[0]
-        as_postgres(primary, f"pg_basebackup -h $(sed -n 5p {DATA}/postmaster.pid) -c fast "
-                             "-D /shared/backups/base")
-        wait_for(lambda: not primary.ask("resource", "show", f"server@{primary.name}")["locked"],
-                 "the backup's lock has ended")
-        yield db
 
 
 @pytest.fixture(scope="module")
 def db():
     with archiving() as running:
         yield running
-
-
-@contextlib.contextmanager
-def archive_away(db):
-    db.running()[0].sh(f"chmod 0 {ARCHIVE}")
-    try:
-        yield
-    finally:
-        db.running()[0].sh(f"chmod 755 {ARCHIVE}")
-
-
-def fill_segments(db, count):
-    for _ in range(count):
-        db.goes_on()
-        db.sql("SELECT pg_switch_wal()")
-    db.goes_on()
-
-
-def archive_all(db):
-    """Waits until the status calls the archive whole, and it has each acknowledged commit."""
-    primary = db.primary()
-    expected = {number for _, number in list(db.commits)}
-    last = db.sql("SELECT pg_walfile_name(pg_switch_wal() - 1)")[0]
-    wait_for(lambda: primary.succeeds(f"test -e {DATA}/pg_wal/archive_status/{last}.done"),
-             "the last segment is archived", PATIENCE_S)
-    wait_for(lambda: db.attributes("wal-archive")[None], "the cluster knows that nothing is owed",
-             PATIENCE_S, until=lambda ledger: "owed= " in ledger and
-             int(ledger.split("next=")[1].split()[0]) > int(last[16:], 16))
-    db.stops_saying(primary, "archive")
-    return expected
-
-
-def prepare_recovery(node, directory, *settings):
-    lines = "".join(f"{name} = '{value}'\n" for name, value in
-                    (one.split("=", 1) for one in (RESTORE, *settings)))
-    as_postgres(node, f"rm -rf {directory}; cp -a /shared/backups/base {directory}; "
-                      f"cd {directory}; touch recovery.signal; "
-                      f"cat >>postgresql.auto.conf <<'END'\n{lines}END")
-
-
-def assert_restore_has_all(db):
-    expected, node = archive_all(db), db.primary()
-    psql = "psql -h /tmp -p 5499 -XAtc"
-    prepare_recovery(node, "/var/lib/postgresql/trial")
-    as_postgres(node, "pg_ctl -D ~/trial -l ~/trial.log -o '-p 5499 -k /tmp' start")
-    wait_for(lambda: as_postgres(node, f"{psql} 'SELECT pg_is_in_recovery()'") == "f",
-             "the recovery ends", PATIENCE_S)
-    rows = set(map(int, as_postgres(node, f"{psql} 'TABLE numbers'").split()))
-    as_postgres(node, "pg_ctl -D ~/trial -m immediate stop; rm -r ~/trial")
-    assert not expected - rows
 
 
 def test_a_switchover_while_the_archive_is_away_leaves_no_hole(db):
