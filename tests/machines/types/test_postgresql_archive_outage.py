@@ -112,6 +112,19 @@ def test_a_rewind_keeps_the_only_copy_of_waiting_wal(db):
 
 
 @long
+def test_a_rewind_waits_until_the_wal_of_the_next_primary_fits(db):
+    with archive_away(db):
+        former, *others = outgrow_the_standbys(db)
+        lose_with_stray_wal(db, former, others)
+        while db.usage(db.primary()) < 0.7:
+            fill_segments(db, 1)
+        power_on(former)
+        wait_for(lambda: "for the primary's WAL" in db.log(former), "the rewind waits", PATIENCE_S)
+    assert_all_heals(db)
+    assert not replaced(former)
+
+
+@long
 def test_a_clone_keeps_the_only_copy_of_waiting_wal(db):
     with archive_away(db):
         former, *others = outgrow_the_standbys(db)

@@ -16,11 +16,18 @@
 #include "base/text.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/repairs/kept_files.h"
+#include "resources/types/postgresql/repairs/space.h"
 #include "resources/types/postgresql/sql.h"
 
 #define LOG_FILE "rewind.log"
 
-enum { SOURCE_MS = 3000, WALK_MS = 600000, FILE_BYTES_MAX = 64 << 20 };
+enum {
+    SOURCE_MS = 3000,
+    WALK_MS = 600000,
+    MIB = 1 << 20,
+    FILE_BYTES_MAX = 64 * MIB,
+    SPARE_BYTES = 32 * MIB, /* For the changed pages, and the WAL that is written meanwhile. */
+};
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
@@ -191,6 +198,35 @@ static const char *call_witness(struct instance *in, const char *source)
                                  : instance_text(in, "%s", s->error);
 }
 
+/* pg_rewind copies all of the source's pg_wal, and removes this copy's own files only afterwards.
+ * If the disk filled in between, the copy would be lost, and leave no room for a clone either. A
+ * failed measurement stops no rewind. */
+static const char *find_wal_shortage(struct instance *in)
+{
+    struct session *s = &rewinding.witness;
+    const char *wal = instance_text(in, "%s/pg_wal", in->data);
+    uint64_t needed_bytes = SPARE_BYTES, free_bytes = disk_free_bytes(wal);
+
+    if (sql_run(s, "",
+                "SELECT name, size FROM pg_ls_dir('pg_wal', true, false) name, "
+                "pg_stat_file('pg_wal/' || name, true) WHERE NOT isdir",
+                SOURCE_MS) != SQL_DONE)
+        return NULL;
+    for (int row = 0; row < PQntuples(s->result); row++) {
+        char path[PATH_MAX];
+
+        snprintf(path, sizeof path, "%s/%s", wal, sql_text(s, row, "name"));
+        if (access(path, F_OK) != 0)
+            needed_bytes += sql_number(s, row, "size");
+    }
+    if (needed_bytes <= free_bytes || disk_may_compress(wal))
+        return NULL;
+    return instance_text(in,
+                         "pg_rewind needs %" PRIu64 " MB in %s for the primary's WAL, and %" PRIu64
+                         " MB are free. Add space, or make archive_command work if WAL waits there",
+                         needed_bytes / MIB, wal, free_bytes / MIB);
+}
+
 static const char *write_marker(struct instance *in)
 {
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
@@ -224,6 +260,7 @@ const char *rewind_prepare(struct instance *in, const char *source)
     sql_close(&rewinding.witness);
     const char *fault = call_witness(in, source);
 
+    fault = fault != NULL ? fault : find_wal_shortage(in);
     fault = fault != NULL ? fault : kept_files_set_aside(in, true);
     fault = fault != NULL ? fault : write_marker(in);
     if (fault != NULL) {

@@ -62,8 +62,7 @@ static void add_need(struct instance *in, struct disks *disks, const char *path,
     disks->all[i].needed_bytes += bytes;
 }
 
-/* A compressing file system may need far less than the files' sizes. Only a clone can tell. */
-static bool may_compress(const char *path)
+bool disk_may_compress(const char *path)
 {
     struct statfs disk;
 
@@ -86,7 +85,7 @@ const char *space_find_shortage(struct instance *in, const char *sizes)
     }
     add_need(in, &disks, wal[0] != '\0' ? wal : in->work, WAL_BYTES);
     for (const struct disk *d = disks.all; d < disks.all + disks.count; d++)
-        if (d->needed_bytes > disk_free_bytes(d->path) && !may_compress(d->path))
+        if (d->needed_bytes > disk_free_bytes(d->path) && !disk_may_compress(d->path))
             return instance_text(
                 in,
                 "it needs %" PRIu64 " MB in %s, which has %" PRIu64

@@ -9,5 +9,7 @@ const char *space_query(void);
 /* Get why the clone does not fit, with the remedy; NULL if it does, or if `sizes` does not tell.
  * `sizes` is the unaligned output of the query. */
 const char *space_find_shortage(struct instance *in, const char *sizes);
+/* Return whether files may need far less than their sizes there. Only an attempt can tell then. */
+bool disk_may_compress(const char *path);
 
 #endif
