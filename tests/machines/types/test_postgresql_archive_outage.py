@@ -121,6 +121,7 @@ def test_a_rewind_waits_until_the_wal_of_the_next_primary_fits(db):
         power_on(former)
         wait_for(lambda: "for the primary's WAL" in db.log(former), "the rewind waits", PATIENCE_S)
     assert_all_heals(db)
+    # By then the segment with the fork is only in the archive, and the copy must not read its own.
     assert not replaced(former)
 
 

@@ -14,6 +14,8 @@
 #include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "resources/types/postgresql/backups/archive_ledger.h"
+#include "resources/types/postgresql/backups/wal_files.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/repairs/kept_files.h"
 #include "resources/types/postgresql/repairs/space.h"
@@ -183,6 +185,46 @@ static void remove_fetched_wal(struct instance *in, const char *former)
             unlink(instance_text(in, "%s/pg_wal/%s", in->data, name));
 }
 
+/* ------------------------------------------------------- the abandoned WAL */
+
+/* The file is replaced, because the spool may have a link to it (spool.h). */
+static void zero_from(const char *path, uint64_t offset, uint64_t segment_bytes)
+{
+    const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
+    struct bytes segment = BYTES_INIT;
+    bool is_loaded = file_load(path, 0, segment_bytes, &segment);
+
+    if (is_loaded && offset < segment.len)
+        memset(segment.data + offset, 0, segment.len - offset);
+    if (is_loaded ? !file_replace(path, segment.data, segment.len, options) : errno != ENOENT)
+        driver_log("cannot erase the abandoned WAL in %s: %s", path, strerror(errno));
+    bytes_release(&segment);
+}
+
+/* pg_rewind leaves this copy its own segment with the fork. The server reads that one if the source
+ * no longer had the new timeline's, and would then replay the WAL that was just undone. */
+static void erase_abandoned_wal(struct instance *in)
+{
+    const char *control = directory_run_pg_controldata(in);
+    uint64_t timeline =
+        strtoull(controldata_field(control, "Min recovery ending loc's timeline"), NULL, 10);
+    const struct ledger sizes = {
+        .segment_bytes = strtoull(controldata_field(control, "Bytes per WAL segment"), NULL, 10)};
+    const char *history = directory_read_history(in, timeline);
+
+    for (uint64_t former = 1; former < timeline && sizes.segment_bytes != 0; former++) {
+        uint64_t fork = history_fork_position(history, former);
+        uint64_t segment = fork / sizes.segment_bytes;
+
+        if (fork != 0 &&
+            wal_files_written_at(in, WAL_DIRECTORY,
+                                 wal_file_name(&sizes, timeline, segment, &in->arena)) == 0)
+            zero_from(wal_files_path(in, WAL_DIRECTORY,
+                                     wal_file_name(&sizes, former, segment, &in->arena)),
+                      fork % sizes.segment_bytes, sizes.segment_bytes);
+    }
+}
+
 /* ------------------------------------------------------------------ the run */
 
 static const char *call_witness(struct instance *in, const char *source)
@@ -296,8 +338,11 @@ enum rewind_outcome rewind_examine(struct instance *in, bool has_succeeded)
         return REWIND_HALF_DONE;
     /* pg_rewind also succeeds if it finds nothing to do, and then writes no label. */
     if ((has_succeeded || strstr(log, "pg_rewind: Done!") != NULL) &&
-        strstr(load_text(in, instance_text(in, "%s/backup_label", in->data)), "pg_rewind") != NULL)
+        strstr(load_text(in, instance_text(in, "%s/backup_label", in->data)), "pg_rewind") !=
+            NULL) {
+        erase_abandoned_wal(in);
         return REWIND_DONE;
+    }
     if (strstr(log, "pg_rewind: need to copy") != NULL || !take_fingerprint(in, &f) ||
         f.sum != strtoull(marker, NULL, 10))
         return REWIND_HALF_DONE;

@@ -26,7 +26,7 @@ const char *rewind_prepare(struct instance *in, const char *source);
 /* Like tool_start(), for pg_rewind with --progress, after rewind_prepare(). */
 void rewind_start(struct instance *in, struct tool *t, const char *const *argv);
 /* Examine a directory that has the marker, after pg_rewind has exited or was killed, perhaps under
- * a former driver. The marker stays. */
+ * a former driver. The marker stays. A finished rewind loses what is left of its undone WAL. */
 enum rewind_outcome rewind_examine(struct instance *in, bool has_succeeded);
 
 #endif
