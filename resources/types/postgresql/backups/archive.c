@@ -174,6 +174,27 @@ static void begin_lineage(const struct instance *in, struct ledger *l)
                          parted != 0 ? (struct shared_history){r->former_lineage, parted} : guess);
 }
 
+/* Bring the ledger as far as this copy's unfinished promotion allows, which is the parent timeline.
+ * One handover may follow another for long, while the disks fill with files that are not owed yet.
+ */
+static void follow_promotion(struct instance *in, struct ledger *l)
+{
+    const struct record *r = &in->view.record;
+    uint64_t parent = r->handover.timeline != 0 ? r->handover.timeline : r->forced_timeline;
+
+    if (l->system == 0 || l->system != in->database.system || r->primary != in->view.self ||
+        r->lineage != in->database.lineage || rules_record_is_outdated(&in->view) ||
+        (r->timeline != 0 && r->handover.timeline == 0) || parent == 0 || parent < l->since)
+        return;
+    if (l->lineage != r->lineage)
+        begin_lineage(in, l);
+    const char *history = directory_read_history(in, in->database.timeline);
+
+    if (l->timeline < parent &&
+        (parent == in->database.timeline || history_fork_position(history, parent) != 0))
+        ledger_follow_history(l, parent, history);
+}
+
 /* Bring the ledger up to date with this primary. */
 static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position)
 {
@@ -552,13 +573,12 @@ void archive_reconcile(struct instance *in, uint64_t position)
     archive.served_ms = is_primary ? 0 : archive.served_ms;
     /* A new primary needs its links at once: pg_rewind truncates these files on its predecessor. */
     tend_spool(in, &l);
-    /* A handover can last long, and its standbys link their files under the new lineage. */
-    if (holds && l.system != 0 && l.lineage != in->database.lineage) {
-        begin_lineage(in, &l);
-        write_ledger(in, &l);
-    }
-    if (holds)
+    if (holds) {
+        follow_promotion(in, &l);
+        if (l.system != 0)
+            write_ledger(in, &l);
         return;
+    }
     archive_hold(in, false);
     if (give_up_if_asked(in, &l))
         return;
@@ -598,6 +618,7 @@ void archive_reconcile_stopped(struct instance *in)
     tend_spool(in, &l);
     if (l.system == 0)
         return;
+    follow_promotion(in, &l);
     const char *command = settings_given_value(in, "archive_command");
     /* A primary whose disk is full cannot start, so its archiver would never make room. */
     bool is_stuck = is_last_primary(in) && directory_is_full(in);
