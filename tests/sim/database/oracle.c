@@ -18,7 +18,7 @@ enum { ERAS_MAX = 256 };
 
 static unsigned era, node_eras[NODE_COUNT_MAX];
 static bool ended_asynchronously[ERAS_MAX];
-static bool was_asynchronous, has_broken_promise;
+static bool was_asynchronous, has_broken_promise, was_in_step;
 static unsigned commit_count, commits_since_healing;
 
 #define EACH_COMMIT(r)                                     \
@@ -182,6 +182,9 @@ const char *oracle_complaint(void)
         return "no loss has shown, but the record has promised more than the standbys had";
     if (oracle_archive_is_blocked())
         return NULL;
+    /* The checks below fail for a moment now and then, which would hide a lasting complaint. */
+    if (was_in_step && oracle_archive_complaint() != NULL)
+        return oracle_archive_complaint();
     if (promoted != primary() || promoted->promotion != PROMOTION_ONLINE ||
         !promoted->server.is_primary) {
         commits_since_healing = 0;
@@ -199,6 +202,7 @@ const char *oracle_complaint(void)
     }
     if (promoted->server.released < promoted->data.length)
         return "commits wait";
+    was_in_step = true;
     if (oracle_archive_complaint() != NULL)
         return oracle_archive_complaint();
     oracle_on_primary(promoted);

@@ -226,6 +226,18 @@ static bool is_left_to_operator(void)
                       world.nodes[world.record.primary].archive_warning[0] != '\0');
 }
 
+static bool has_archived_file(struct files *spool)
+{
+    EACH_FILE(f, spool)
+    {
+        const struct inode *archived = repository_peek(f->name);
+
+        if (archived != NULL && contents_equal(archived->contents, f->inode->contents))
+            return true;
+    }
+    return false;
+}
+
 const char *oracle_archive_complaint(void)
 {
     static char text[128];
@@ -235,7 +247,8 @@ const char *oracle_archive_complaint(void)
     if (!world.has_archive)
         return NULL;
     if (history() == NULL)
-        return "the cluster keeps no ledger of the archive";
+        return base.timeline == 0 ? "the cluster keeps no ledger of the archive"
+                                  : "there is no primary";
     if (restore_end == 0) {
         restore_end = history()->length / SEGMENT_RECORDS + 1;
         restore_ms = world.now_ms;
@@ -255,7 +268,7 @@ const char *oracle_archive_complaint(void)
         return NULL;
     EACH_NODE (n)
         EACH_SPOOL(spool, disk_of(n))
-    if (spool->count > 0 && !is_left_to_operator())
+    if (has_archived_file(spool) && !is_left_to_operator())
         return "a copy keeps files although the archive is whole";
     return NULL;
 }
