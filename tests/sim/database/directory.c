@@ -192,7 +192,7 @@ const char *space_query(void)
 
 const char *space_find_shortage(struct instance *in, const char *sizes)
 {
-    return NULL;
+    return disk_has_room(world.current, CLONE_SEGMENTS) ? NULL : "the disk has too little room";
 }
 
 bool directory_database_is_gone(struct instance *in)

@@ -86,8 +86,9 @@ static unsigned holders_of(const struct needed *file)
 static bool stands(const struct needed *file, bool is_breach)
 {
     is_breach = is_unexcused(EXCUSE_ARCHIVE_GAP, is_breach, file->fate->is_given_up);
-    is_breach =
-        is_unexcused(EXCUSE_OTHER_HISTORY, is_breach, was_forced && file->fate->was_abandoned);
+    is_breach = is_unexcused(
+        EXCUSE_OTHER_HISTORY, is_breach,
+        was_forced && (file->fate->was_abandoned || repository_peek(file->name) != NULL));
     return is_unexcused(EXCUSE_LOST_WAL, is_breach, file->fate->is_destroyed);
 }
 

@@ -5,9 +5,11 @@
 
 #define CONSENT_WORDS "`holdfast attribute set accept-archive-gap-db=yes`"
 
+enum { PATIENCE_MS = 200000 };
+
 static struct files archived;
 static bool is_away;
-static uint64_t change_ms;
+static uint64_t change_ms, faulty_ms;
 static unsigned readiness; /* How often in a thousand ticks the operator answers a question. */
 
 void repository_choose(void)
@@ -47,7 +49,14 @@ void repository_tick(void)
         change_ms = world.now_ms + between(500, is_away && chance(700) ? 150000 : 15000);
         trace(NULL, "the repository is %s", is_away ? "away" : "back");
     }
-    if (!world.is_healed && readiness > 0)
+    if (!world.is_healed)
+        faulty_ms = world.now_ms;
+    /* Only the operator can free a disk of files that the archive has, and refuses. */
+    if (world.refuses_duplicates && !world.has_restore_command && !lasts(faulty_ms + PATIENCE_MS))
+        readiness = 1;
+    else if (world.is_healed)
+        readiness = 0;
+    if (readiness > 0)
         act_as_operator();
 }
 

@@ -110,6 +110,9 @@ enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *qu
                          uint32_t limit_ms)
 {
     const struct node *source = conninfo_node(conninfo);
+
+    if (source == NULL) /* The standby asks once more, over the same connection. */
+        return SQL_DONE;
     uint64_t timeline = strtoull(strstr(query, "pg_wal/") + strlen("pg_wal/"), NULL, 16);
     struct pg_result *r = &probe_results[world.current->id];
 

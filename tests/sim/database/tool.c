@@ -7,8 +7,6 @@
 #include "base/memory.h"
 #include "tests/sim/database/wal.h"
 
-enum { CLONE_SEGMENTS = 4 }; /* A clone needs this much room beside the former directory. */
-
 /* ---------------------------------------------------------------- the shell */
 
 /* Get the second or the third word of a command. */

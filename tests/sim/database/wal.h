@@ -7,6 +7,8 @@
 
 #include "tests/sim/database/disk.h"
 
+enum { CLONE_SEGMENTS = 4 }; /* A clone needs this much room beside the former directory. */
+
 #define ARCHIVE_COMMAND "sim-archive %p %f"
 #define RESTORE_COMMAND "sim-restore %f %p"
 
