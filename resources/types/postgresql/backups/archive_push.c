@@ -10,6 +10,8 @@
 
 /* Where restore_command puts a file for comparison. Backup tools skip names like this one. */
 #define FETCHED "pgsql_tmp_holdfast"
+/* Where archive_command gets a hard link to its file. pg_rewind skips this directory. */
+#define STAGE "pg_wal/pgsql_tmp_holdfast"
 
 enum {
     BUSY_MS = 2000,
@@ -20,14 +22,22 @@ enum {
     FAILURES_IN_A_ROW = 3, /* So many mean that the archive is away, and refuses no single file. */
 };
 
-/* The arguments are the data directory, the archive command, the restore command, and the file.
+/* The arguments are the data directory, the archive command for the link in STAGE, that for the
+ * file itself, the restore command, and the file. The link may fail, as on a full disk.
+ *
+ * A command expects a path that needs no quotes, with an archive_status beside it. pgBackRest with
+ * archive-push-queue-max fails without that directory, and drops the file if the server's is long.
+ * Its asynchronous mode handles only the server's own files.
+ *
  * Many archive commands refuse a file that is there already. If the archive returns the same bytes,
- * that is as good as a success. pgBackRest's asynchronous mode handles only the server's own files.
- */
+ * that is as good as a success. */
 static const char script[] =
-    "cd \"$1\" || exit; export PGBACKREST_ARCHIVE_ASYNC=n; sh -c \"$2\" && exit; "
-    "[ -n \"$3\" ] && rm -f " FETCHED " && sh -c \"$3\" && cmp -s " FETCHED " \"$4\"; "
-    "status=$?; rm -f " FETCHED "; exit $status";
+    "cd \"$1\" || exit; export PGBACKREST_ARCHIVE_ASYNC=n; rm -rf " STAGE "; command=$2; "
+    "{ mkdir " STAGE " " STAGE "/archive_status && ln \"$5\" " STAGE
+    "; } 2>/dev/null || command=$3; "
+    "sh -c \"$command\" || "
+    "{ [ -n \"$4\" ] && rm -f " FETCHED " && sh -c \"$4\" && cmp -s " FETCHED " \"$5\"; }; "
+    "status=$?; rm -rf " STAGE " " FETCHED "; exit $status";
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
@@ -101,6 +111,7 @@ static void begin_command(struct instance *in, const struct ledger *l, const cha
     if (!file_is_spoiled(in, l)) {
         tool_start(in, &push.tool,
                    ARGV("/bin/sh", "-c", script, "sh", in->data,
+                        command_expand(in, command, name, instance_text(in, STAGE "/%s", name)),
                         command_expand(in, command, name, path),
                         command_expand(in, settings_restore_command(in), name, FETCHED), path));
     } else if (file->place == WAL_SPOOL) {

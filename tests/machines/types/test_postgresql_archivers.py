@@ -1,0 +1,41 @@
+"""The type `postgresql` with archivers that need more than the path of a file."""
+import shutil
+
+import pytest
+from hosts import wait_for
+from replicated.database import DATA, PATIENCE_S, PROGRAMS, as_postgres, database
+
+pytestmark = [pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed"),
+              pytest.mark.long]
+REPOSITORY = "/shared/repository"
+PGBACKREST = (f"pgbackrest --stanza=db --repo1-path={REPOSITORY} --pg1-path={DATA} "
+              "--log-level-file=off")
+
+
+def finish_segment(db):
+    db.goes_on()
+    return db.sql("SELECT pg_walfile_name(pg_switch_wal() - 1)")[0]
+
+
+def command_with_queue(limit):
+    return f"Settings=archive_command={PGBACKREST} --archive-push-queue-max={limit} archive-push %p"
+
+
+@pytest.mark.skipif(not shutil.which("pgbackrest"), reason="pgBackRest is not installed")
+def test_pgbackrest_with_a_limit_for_its_queue_takes_the_files_that_were_set_aside():
+    with database(3, "Settings=archive_mode=on", command_with_queue("1GB"), lease_ms=5000) as db:
+        first, second, _ = db.whole()
+        wait_for(lambda: db.attributes("wal-archive"), "there is a ledger", PATIENCE_S)
+        owed = finish_segment(db)  # The repository does not exist yet.
+        finish_segment(db)
+        db.switch_over(second)
+        db.whole()
+        for node in db.nodes:
+            wait_for(lambda n=node: n.succeeds(f"ls {DATA}.holdfast/unarchived/*/{owed}"),
+                     "the file is set aside", PATIENCE_S)
+            node.sh(f"rm {DATA}/pg_wal/{owed}")  # A checkpoint does this sooner or later.
+        first.sh(f"install -d -o postgres {REPOSITORY}")
+        as_postgres(second, f"{PGBACKREST} stanza-create")
+        wait_for(lambda: first.succeeds(f"ls {REPOSITORY}/archive/db/*/*/{owed}-*"),
+                 "the file is archived", 60)
+        db.stops_saying(second, "archive")
