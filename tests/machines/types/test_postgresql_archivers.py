@@ -3,7 +3,7 @@ import shutil
 
 import pytest
 from hosts import wait_for
-from replicated.database import DATA, PATIENCE_S, PROGRAMS, as_postgres, database
+from replicated.database import DATA, PATIENCE_S, PROGRAMS, as_postgres, database, offline, online
 
 pytestmark = [pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed"),
               pytest.mark.long]
@@ -39,3 +39,16 @@ def test_pgbackrest_with_a_limit_for_its_queue_takes_the_files_that_were_set_asi
         wait_for(lambda: first.succeeds(f"ls {REPOSITORY}/archive/db/*/*/{owed}-*"),
                  "the file is archived", 60)
         db.stops_saying(second, "archive")
+
+
+def test_a_standby_that_archives_for_itself_keeps_its_waiting_files():
+    with database(3, "Settings=archive_mode=always", "Settings=archive_command=false") as db:
+        standby = db.whole()[1]
+        offline(standby)
+        online(standby)
+        db.whole()
+        waiting = finish_segment(db)
+        status = f"{DATA}/pg_wal/archive_status/{waiting}"
+        wait_for(lambda: standby.succeeds(f"test -e {status}.ready"), "it waits", PATIENCE_S)
+        # A restartpoint removes a file that has this status, even if it also waits.
+        assert not standby.succeeds(f"test -e {status}.done")

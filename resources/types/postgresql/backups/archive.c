@@ -269,7 +269,10 @@ void archive_forget_waiting_files(struct instance *in, bool are_copied)
 {
     const struct ledger l = read_ledger(in);
 
-    archiver_skip_unmarked_segments(in);
+    /* The marks also cover the segments that the standby has yet to receive. With
+     * archive_mode=always, which has no ledger, it would remove those before it archives them. */
+    if (l.system != 0)
+        archiver_skip_unmarked_segments(in);
     if (are_copied || (l.system != 0 && l.uses_library == 0))
         archiver_skip_waiting_files(in, wal_files_list(in, WAL_STATUS), are_copied ? NULL : &l);
 }
