@@ -498,14 +498,15 @@ const char *server_lock_advice(void)
 const char *server_session_conninfo(struct instance *in, const char *host, uint32_t port,
                                     const char *role, const char *database)
 {
-    /* The options keep the driver's session working when the user's settings break all others. */
+    /* The options keep the driver's session working when the user's settings break all others.
+     * The server would translate texts that the queries match, such as a setting's category. */
     return instance_text(in,
                          "host=%s port=%" PRIu32 " user=%s dbname=%s connect_timeout=2 "
                          "application_name=holdfast options='-c search_path=pg_catalog "
                          "-c statement_timeout=0 -c idle_session_timeout=0 -c log_statement=none "
                          "-c log_min_duration_statement=-1 -c jit=off -c synchronous_commit=local "
                          "-c session_preload_libraries= -c local_preload_libraries= "
-                         "-c default_transaction_read_only=off -c lock_timeout=0 "
+                         "-c default_transaction_read_only=off -c lock_timeout=0 -c lc_messages=C "
                          "-c default_transaction_isolation=read\\\\ committed'",
                          conninfo_quote(in, host), port, conninfo_quote(in, role), database);
 }

@@ -2,6 +2,7 @@
 a self-signed certificate and a logging collector, and the role `app` needs a client certificate.
 Each test leaves the cluster whole for the next."""
 import contextlib
+import os
 import time
 
 import psycopg2
@@ -225,6 +226,22 @@ def test_a_map_a_keytab_and_a_setting_of_one_node_are_named(db):
     db.says(standby, "statement_timeout has another value")
     db.local(standby, "ALTER SYSTEM RESET statement_timeout")
     db.local(standby, "SELECT pg_reload_conf()")
+
+
+@long
+@pytest.mark.skipif(not os.path.exists("/usr/share/i18n/locales/de_DE"), reason="needs locales")
+def test_the_language_of_a_server_neither_hides_a_difference_nor_makes_one(db):
+    standby = db.whole()[1]
+    standby.sh("localedef --no-archive -i de_DE -f UTF-8 de_DE.UTF-8")
+    db.set("Settings+=lock_timeout=1h")
+    db.local(standby, "ALTER SYSTEM SET lc_messages = 'de_DE.UTF-8'")
+    db.local(standby, "ALTER SYSTEM SET xmloption = 'document'")
+    db.local(standby, "SELECT pg_reload_conf()")
+    db.says(standby, "xmloption has another value")
+    db.local(standby, "ALTER SYSTEM RESET xmloption")
+    db.local(standby, "SELECT pg_reload_conf()")
+    db.stops_saying(standby, UNLIKE)
+    db.local(standby, "ALTER SYSTEM RESET lc_messages")
 
 
 @long
