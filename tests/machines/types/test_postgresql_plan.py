@@ -235,7 +235,8 @@ def test_without_a_login_the_files_are_read_and_the_rest_is_named(site: Site) ->
 def test_directories_that_do_not_belong_together_block_the_plan(site: Site) -> None:
     assert nodes_with(site.plan(data=ELSEWHERE), "obstacle", "listens on the port") == ["n2", "n3"]
     for node in site.standby, site.primary:
-        as_postgres(node, f"initdb -N {ELSEWHERE}; echo 'port = 5499' >>{ELSEWHERE}/postgresql.conf")
+        as_postgres(node, f"initdb -N {ELSEWHERE}; "
+                          f"echo 'port = 5499' >>{ELSEWHERE}/postgresql.conf")
 
     def obstacles(words: str) -> list[str]:
         return nodes_with(site.plan("Port = 5499", ELSEWHERE), "obstacle", words)

@@ -110,14 +110,35 @@ static void compare_recorded_setting(struct instance *in, const struct old_serve
     compare_setting(in, name, (struct old_value){value, value, is_of_command_line});
 }
 
-/* Without a session, only the last command line and Settings can be seen to make a difference. */
-static void compare_recorded_settings(struct instance *in, const struct old_server *old)
+/* Return whether an item of Settings says just what the old server has taken from its files. */
+static bool repeats_files(struct instance *in, const struct old_server *old,
+                          const struct node_settings *own, const char *item)
+{
+    const char *name = arena_strndup(&in->arena, item, given_setting_name_length(item));
+    const char *value = NULL;
+    char *rest = arena_strdup(&in->arena, own->lines);
+
+    for (const char *const *word = old->options; *word != NULL; word++)
+        if (given_setting_is(*word + strspn(*word, "-"), name))
+            return false;
+    for (const char *line = NULL; (line = next_line(&rest)) != NULL;)
+        if (given_setting_is(line, name))
+            value = given_line_value(line, &in->arena);
+    return value != NULL && settings_altered_value(in, name) == NULL &&
+           strcmp(value, given_item_value(item, &in->arena)) == 0;
+}
+
+/* Without a session, only the last command line and Settings can be seen to make a difference. Each
+ * comparison starts PostgreSQL twice, and `apply` waits for that while the database is down. */
+static void compare_recorded_settings(struct instance *in, const struct old_server *old,
+                                      const struct node_settings *own)
 {
     for (const char *const *word = old->options; *word != NULL; word++)
         if (text_starts_with(*word, "--") || (strcmp(*word, "-c") == 0 && word[1] != NULL))
             compare_recorded_setting(in, old, (*word)[1] == '-' ? *word + 2 : word[1], true);
     for (const char **item = instance_get_list_property(in, "Settings"); *item != NULL; item++)
-        compare_recorded_setting(in, old, *item, false);
+        if (!repeats_files(in, old, own, *item))
+            compare_recorded_setting(in, old, *item, false);
 }
 
 /* ------------------------------------------------------------------- clients */
@@ -357,7 +378,7 @@ void changes_print(struct instance *in, struct old_server *old, bool has_peers)
     compare_listen_addresses(in, old, has_peers);
     compare_replication(in, old, has_peers);
     if (!old->is_logged_in || !compare_running_settings(in, old, &own))
-        compare_recorded_settings(in, old);
+        compare_recorded_settings(in, old, &own);
     compare_files(in, old, &own);
     review_commands(in, old);
 }
