@@ -159,8 +159,9 @@ void tool_start(struct instance *in, struct tool *t, const char *const *argv)
     for (; *argv != NULL; argv++)
         if (conninfo_node(*argv) != NULL)
             p->source = conninfo_node(*argv);
-    if (strcmp(p->name, "pg_rewind") == 0 && postgres_accepts(n, p->source, true) &&
-        needs_rewind(n, &p->source->data) && world.has_archive) {
+    if (strcmp(p->name, "pg_rewind") == 0 && p->source != NULL &&
+        postgres_accepts(n, p->source, true) && needs_rewind(n, &p->source->data) &&
+        world.has_archive) {
         n->is_half_rewound = wal_begin_rewind(n, p->source);
         p->has_failed = n->lacks_wal_to_rewind = !n->is_half_rewound;
     }
