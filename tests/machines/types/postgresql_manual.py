@@ -12,7 +12,7 @@ from waiting import wait_for
 
 ADDRESS = f"{NETWORK}.80"
 DATA = "/var/lib/postgresql/server"
-TRIAL = "/var/lib/postgresql/trial"
+TRIAL = "/var/lib/restore-trial"
 TRIAL_TOOL = TOP / "packaging/holdfast-postgresql-trial"
 EXAMPLE = "/usr/share/holdfast/postgresql.toml"
 PATIENCE_S = 150

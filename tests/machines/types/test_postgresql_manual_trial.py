@@ -143,3 +143,13 @@ def test_a_trial_that_cannot_be_confined_is_refused(site: Site) -> None:
     for verb in "restore", "start", "remove":
         assert not node.succeeds(f"{TRIAL_TOOL.name} {verb} {DATA}")
     assert node.succeeds(f"test -e {DATA}/PG_VERSION")
+
+
+@pytest.mark.long
+def test_a_directory_that_another_user_could_replace_is_refused(site: Site) -> None:
+    node, exposed = site.nodes[0], "/var/lib/postgresql/trials/first"
+    node.write(f"/usr/local/sbin/{TRIAL_TOOL.name}", TRIAL_TOOL.read_text(), 0o755)
+    node.sh("mkdir /var/lib/postgresql/trials")
+    refused = node.machine.try_run(TRIAL_TOOL.name, "restore", exposed, "--stanza=db")
+    assert refused.returncode == 1 and "can change /var/lib/postgresql," in refused.stderr
+    assert not node.succeeds(f"test -e {exposed}")
