@@ -18,6 +18,24 @@ enum { UPKEEP_EVERY_MS = 2000 };
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static uint64_t last_ms;
 
+/* Only a start tries the settings that wait for one, so their present values are the good ones. */
+static void record_working_settings(struct instance *in)
+{
+    const struct session *s =
+        server_query(in, "SELECT name, reset_val FROM pg_settings WHERE pending_restart AND "
+                         "source <> 'command line' AND "
+                         "NOT starts_with(name, '" RECOVERY_TARGET "') ORDER BY name");
+    const char *held = "";
+
+    if (s == NULL)
+        return;
+    for (int row = 0; row < PQntuples(s->result); row++)
+        held =
+            instance_text(in, "%s%s = %s # as at the last start\n", held, sql_text(s, row, "name"),
+                          given_quote(sql_text(s, row, "reset_val"), &in->arena));
+    settings_record_reload(in, held);
+}
+
 void upkeep_sync_configuration(struct instance *in, bool is_urgent)
 {
     bool changed = false;
@@ -46,6 +64,9 @@ void upkeep_sync_configuration(struct instance *in, bool is_urgent)
         changed = true;
         last_ms = 0;
     }
+    if (!is_urgent && !changed && of_server == NULL &&
+        in->report.served[SERVED_TLS] != SERVED_BROKEN)
+        record_working_settings(in);
     reachability_check(in, changed);
 }
 

@@ -425,3 +425,14 @@ void settings_record_start_result(struct instance *in, bool has_answered)
              settings_write(in, "refused.conf", tried, &changed) == NULL)
         settings_write(in, "postgresql.conf", good, &changed);
 }
+
+void settings_record_reload(struct instance *in, const char *held)
+{
+    static uint64_t last_digest;
+    const char *text = instance_read_file(in, work_path(in, "postgresql.conf"));
+    uint64_t digest = text != NULL ? digest_bytes(text, strlen(text)) : 0;
+
+    if (text != NULL && digest == last_digest)
+        settings_write(in, "started.conf", instance_text(in, "%s%s", text, held), &(bool){false});
+    last_digest = digest;
+}

@@ -10,8 +10,8 @@
  *   capture.conf     what failover slots need: capture.h
  *   archive.conf     delays the archiving of a new timeline: archive.h
  *   spool.conf       keeps the server from overwriting WAL that the archive lacks: spool.h
- *   started.conf     the last postgresql.conf with which the server has started
- *   refused.conf     the last one with which it has not
+ *   started.conf     the last postgresql.conf with which the server has started or worked
+ *   refused.conf     the last one with which it has not started
  *   pgpass           the password of REPLICATION_USER
  *
  * Invariant: the server has accepted what these files hold. It ignores a whole reload if any file
@@ -78,5 +78,9 @@ const char *settings_prepare_start(struct instance *in, const char *role, const 
 /* Record whether the started server has answered. Some settings pass the parser and still prevent a
  * start, such as a missing library; the next start then uses the last good postgresql.conf. */
 void settings_record_start_result(struct instance *in, bool has_answered);
+/* Record that the running server works with postgresql.conf, so that a failed start undoes no
+ * setting that a reload has put in force. `held`: lines with the present values of the settings
+ * that wait for a restart. A text counts at the second call in a row, when its reload is over. */
+void settings_record_reload(struct instance *in, const char *held);
 
 #endif
