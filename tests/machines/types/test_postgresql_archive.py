@@ -4,8 +4,8 @@ import pytest
 from hosts import wait_for
 from replicated.archives import (ARCHIVE, ARCHIVING, RESTORE, archive_all, archive_away, archiving,
                                  assert_restore_has_all, fill_segments, prepare_recovery)
-from replicated.database import (DATA, PROGRAMS, as_postgres, offline, online, outdate, power_on,
-                                 replaced)
+from replicated.database import (DATA, PATIENCE_S, PROGRAMS, as_postgres, offline, online,
+                                 outdate, power_on, replaced)
 
 pytestmark = pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")
 long = pytest.mark.long
@@ -57,6 +57,20 @@ def test_a_segment_whose_status_a_power_cut_has_undone_is_archived(db):
     with archive_away(db):
         fill_segments(db, 3)
         primary.sh(f"cd {DATA}/pg_wal/archive_status && rm $(ls *.ready | tail -n 2 | head -n 1)")
+    assert_restore_has_all(db)
+
+
+@long
+def test_a_standby_archives_the_waiting_segments_that_were_deleted_on_the_primary(db):
+    primary = db.whole()[0]
+    with archive_away(db):
+        fill_segments(db, 5)
+        waiting = primary.sh(f"cd {DATA}/pg_wal/archive_status; ls *.ready").split()
+        deleted = [name.removesuffix(".ready") for name in (waiting[-4], waiting[-2])]
+        primary.sh(f"cd {DATA}/pg_wal; rm {' '.join(deleted)}")
+    for name in deleted:
+        wait_for(lambda n=name: primary.succeeds(f"test -e {ARCHIVE}/{n}"), f"{name} is archived",
+                 PATIENCE_S)
     assert_restore_has_all(db)
 
 

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "resources/types/postgresql/backups/archive_push.h"
+#include "resources/types/postgresql/backups/archiver.h"
 #include "resources/types/postgresql/backups/timelines.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
@@ -45,6 +46,9 @@ static struct {
     uint64_t backlog; /* The first segment that has piled up, and is not checked; 0: none. */
     struct wal_range doubted; /* The segments that `of_backlog` is about. */
     bool is_missing;          /* `doubted` is missing, but the ledger may not say so yet. */
+    bool was_backlog;         /* `doubted` has piled up, and so was given to archive_command. */
+    uint64_t passed;          /* The ledger's next segment at the last look; 0: unknown. */
+    struct wal_range unseen;  /* Segments that have left the queue without a trace, unchecked. */
 } watch;
 
 /* Ask whether the archive has the file `name`. Returns false if there is no restore_command. Backup
@@ -147,6 +151,25 @@ const char *archive_watch_timelines(struct instance *in)
         watch.swept.later != 0 ? "the files" : "its files", stray);
 }
 
+/* The archiver skips a waiting segment whose file somebody has deleted. That looks just like one
+ * which was archived and then removed by a checkpoint, so only the archive can tell them apart. */
+static void note_unseen_segments(struct instance *in, const struct ledger *l)
+{
+    struct wal_range *r = &watch.unseen;
+
+    for (uint64_t n = watch.passed; n != 0 && n < l->next && l->has_gap == 0; n++)
+        if (!archiver_has_status(in, l, n))
+            *r = (struct wal_range){l->timeline, r->end != 0 ? r->first : n, n + 1};
+    watch.passed = MAX(watch.passed, l->next);
+}
+
+static void ask_for_segments(struct instance *in, const struct ledger *l, struct wal_range range)
+{
+    watch.doubted = range;
+    ask(in, &watch.of_backlog, wal_file_name(l, range.timeline, range.first, &in->arena),
+        "pgsql_tmp_holdfast_segment");
+}
+
 void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiting)
 {
     struct question *q = &watch.of_backlog;
@@ -159,16 +182,23 @@ void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiti
         watch.is_missing = true;
     }
     watch.is_missing &= !ledger_owes(l, watch.doubted.timeline, watch.doubted.first);
-    if (watch.is_missing) {
+    if (watch.is_missing)
         ledger_owe(l, watch.doubted);
+    if (watch.is_missing && watch.was_backlog) {
         l->discarded_first = l->discarded_end != 0 ? l->discarded_first : watch.doubted.first;
         l->discarded_end = watch.doubted.end;
     }
-    if (q->tool.pid == 0 && !watch.is_missing && watch.backlog != 0 && l->next > watch.backlog) {
-        watch.doubted = (struct wal_range){l->timeline, watch.backlog, l->next};
+    note_unseen_segments(in, l);
+    bool is_idle = q->tool.pid == 0 && !watch.is_missing;
+
+    if (is_idle && watch.backlog != 0 && l->next > watch.backlog) {
+        ask_for_segments(in, l, (struct wal_range){l->timeline, watch.backlog, l->next});
+        watch.was_backlog = true;
         watch.backlog = 0;
-        ask(in, q, wal_file_name(l, l->timeline, watch.doubted.first, &in->arena),
-            "pgsql_tmp_holdfast_segment");
+    } else if (is_idle && watch.unseen.end != 0) {
+        ask_for_segments(in, l, watch.unseen);
+        watch.was_backlog = false;
+        watch.unseen = (struct wal_range){0};
     }
     if (watch.backlog == 0 && waiting >= BACKLOG_FILES)
         watch.backlog = l->next;

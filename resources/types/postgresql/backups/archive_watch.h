@@ -15,7 +15,8 @@
 const char *archive_watch_timelines(struct instance *in);
 /* Check that segments which have piled up have really arrived, and have `l` owe them if the first
  * has not. A tool may drop such a queue and report success, as pgBackRest does beyond its
- * archive-push-queue-max. `waiting` is the number of files that wait for the archiver now. */
+ * archive-push-queue-max. Segments that have disappeared before they were seen as archived are
+ * checked in the same way. `waiting` is the number of files that wait for the archiver now. */
 void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiting);
 void archive_watch_cancel(void);
 
