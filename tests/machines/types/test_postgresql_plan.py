@@ -140,6 +140,26 @@ def test_a_property_that_would_fail_blocks_the_plan(site: Site, lines: str, word
 
 
 @pytest.mark.long
+def test_the_rules_that_access_would_override_are_named(site: Site) -> None:
+    near = site.empty.address
+    overridden = [f"host shop app {near}/32 trust", f"host all bob {near} 255.255.255.255 reject",
+                  "hostssl all app all scram-sha-256 clientname=DN", f"host all old {near}/24 md5"]
+    others = ["host all app 192.0.2.0/24 trust", f"host replication app {near}/32 trust",
+              "hostnossl all app all trust", f"host all kept {near}/32 trust"]
+    access = f'Access = ["{others[-1]}", "hostssl all all samenet scram-sha-256"]'
+
+    def named() -> list[bool]:
+        plan = site.plan(access)
+        return [nodes_with(plan, "change", f"override `{rule.split(' clientname')[0]}") == ["n3"]
+                for rule in overridden + others]
+    with site.edited(site.primary, "pg_hba.conf", "\n".join(overridden + others)):
+        assert named() == [True] * 3 + [False] * 5
+        site.sql("SET password_encryption = md5; CREATE ROLE old LOGIN PASSWORD 'old'")
+        assert named() == [True] * 4 + [False] * 4
+        site.sql("DROP ROLE old")
+
+
+@pytest.mark.long
 def test_a_path_that_a_reboot_removes_is_named(site: Site) -> None:
     site.standby.sh("install -d -o postgres /run/logs")
     lines = 'Settings = ["logging_collector={}", "log_directory=/run/logs"]'

@@ -14,6 +14,7 @@
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/takeover/findings.h"
+#include "resources/types/postgresql/takeover/overridden_rules.h"
 #include "resources/types/postgresql/takeover/trial_start.h"
 
 enum { ENVIRONMENT_BYTES_MAX = 1 << 20 };
@@ -275,6 +276,8 @@ static void compare_files(struct instance *in, struct old_server *old,
                       "the settings were not compared with %s, which Holdfast does not read",
                       before);
     compare_file(in, old, "hba_file", own->access_file);
+    if (own->access_file != NULL)
+        overridden_rules_print(in, old, read_entries(in, own->access_file));
     node_files_read_maps(in, &maps, &(const char *){NULL});
     compare_file(in, old, "ident_file", maps);
 }
