@@ -222,6 +222,9 @@ static bool is_still_needed(struct instance *in, const struct ledger *l, const c
 
     if (!parse_spool_name(l, name, &of, &range))
         return false;
+    /* A forced recovery may have brought back the ledger of a history that was abandoned since. */
+    if (rules_record_is_outdated(&in->view))
+        return true;
     /* A timeline beyond that of the running primary belongs to a history that was abandoned. */
     if (range.timeline > l->timeline && l->timeline == r->timeline && l->lineage == r->lineage &&
         rules_primary_is_running(&in->view))
