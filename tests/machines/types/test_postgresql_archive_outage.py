@@ -135,7 +135,7 @@ def test_a_clone_keeps_the_only_copy_of_waiting_wal(db):
         power_on(former)
         recycle_wal(db)
         assert replaced(former)
-        former.sh(f"rm -rf {DATA}.replaced-* /mnt/wal/*.replaced-*")
+        former.sh(f"rm -rf $(realpath {DATA}.replaced-*/pg_wal) {DATA}.replaced-*")
     assert_all_heals(db)
 
 
