@@ -23,11 +23,16 @@ enum {
 };
 
 /* The arguments are the data directory, the archive command for the link in STAGE, that for the
- * file itself, the restore command, and the file. The link may fail, as on a full disk.
+ * file itself, the restore command, the file, and its usual path or "". A link may fail, as on a
+ * full disk.
  *
  * A command expects a path that needs no quotes, with an archive_status beside it. pgBackRest with
  * archive-push-queue-max fails without that directory, and drops the file if the server's is long.
  * Its asynchronous mode handles only the server's own files.
+ *
+ * A command may also take only the name, and look in pg_wal, as pg_probackup does. So a file of the
+ * spool is lent to pg_wal, marked as archived so that the server leaves it alone. A link that a
+ * kill leaves behind goes at the next checkpoint.
  *
  * Many archive commands refuse a file that is there already. If the archive returns the same bytes,
  * that is as good as a success. */
@@ -35,9 +40,12 @@ static const char script[] =
     "cd \"$1\" || exit; export PGBACKREST_ARCHIVE_ASYNC=n; rm -rf " STAGE "; command=$2; "
     "{ mkdir " STAGE " " STAGE "/archive_status && ln \"$5\" " STAGE
     "; } 2>/dev/null || command=$3; "
+    "lent= mark=pg_wal/archive_status/${6##*/}.done; "
+    "[ -n \"$6\" ] && [ ! -e \"$6\" ] && { touch $mark && lent=\"$6 $mark\" && ln \"$5\" $6; } "
+    "2>/dev/null; "
     "sh -c \"$command\" || "
     "{ [ -n \"$4\" ] && rm -f " FETCHED " && sh -c \"$4\" && cmp -s " FETCHED " \"$5\"; }; "
-    "status=$?; rm -rf " STAGE " " FETCHED "; exit $status";
+    "status=$?; rm -rf " STAGE " " FETCHED " $lent; exit $status";
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
@@ -97,6 +105,26 @@ static bool file_is_spoiled(struct instance *in, const struct ledger *l)
     return spool_file_is_spoiled(in, l, (struct wal_file){push.file, push.place, push.name});
 }
 
+/* Return whether the server would take `file` for what it is, if it found that in pg_wal. */
+static bool fits_into_pg_wal(const struct instance *in, const struct ledger *l,
+                             const struct wal_file *file)
+{
+    return in->database.system == l->system && !in->database.is_restored &&
+           file->range.timeline <= in->database.wal_timeline &&
+           ledger_shares(l, in->database.lineage, file->range.timeline);
+}
+
+/* An option overrides the variable that the script sets. */
+static const char *without_async_option(struct instance *in, const char *command)
+{
+    static const char option[] = " --archive-async";
+    const char *found = strstr(command, option);
+
+    return found == NULL ? command
+                         : instance_text(in, "%.*s%s", (int)(found - command), command,
+                                         found + 1 + strcspn(found + 1, " \t;&|)'\""));
+}
+
 static void begin_command(struct instance *in, const struct ledger *l, const char *command,
                           const struct wal_file *file)
 {
@@ -105,15 +133,17 @@ static void begin_command(struct instance *in, const struct ledger *l, const cha
     snprintf(push.name, sizeof push.name, "%s", file->name);
     push.since_ms = clock_boot_ms();
     const char *name = file_name(in, l);
-    const char *path = file->place == WAL_SPOOL ? wal_files_path(in, WAL_SPOOL, file->name)
-                                                : instance_text(in, "pg_wal/%s", name);
+    const char *usual = instance_text(in, "pg_wal/%s", name);
+    const char *path = file->place == WAL_SPOOL ? wal_files_path(in, WAL_SPOOL, file->name) : usual;
 
+    command = without_async_option(in, command);
     if (!file_is_spoiled(in, l)) {
         tool_start(in, &push.tool,
                    ARGV("/bin/sh", "-c", script, "sh", in->data,
                         command_expand(in, command, name, instance_text(in, STAGE "/%s", name)),
                         command_expand(in, command, name, path),
-                        command_expand(in, settings_restore_command(in), name, FETCHED), path));
+                        command_expand(in, settings_restore_command(in), name, FETCHED), path,
+                        file->place == WAL_SPOOL && fits_into_pg_wal(in, l, file) ? usual : ""));
     } else if (file->place == WAL_SPOOL) {
         driver_log("%s has been overwritten, so this copy cannot archive it", path);
         wal_files_remove(in, WAL_SPOOL, file->name);

@@ -1,0 +1,78 @@
+"""The type `postgresql` with commands and modes of archiving that are less forgiving than `cp %p`:
+they find the file by themselves, hang, or run on standbys, too."""
+import contextlib
+import re
+import shutil
+
+import pytest
+from hosts import wait_for
+from replicated.database import (DATA, OTHER_BIN, PATIENCE_S, PROGRAMS, as_postgres, database,
+                                 offline, online, without_wal)
+
+pytestmark = [pytest.mark.long,
+              pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed")]
+ARCHIVE = "/shared/archive"
+NO_SPARE_WAL = ["wal_keep_size=0", "max_slot_wal_keep_size=16MB"]
+REPEATABLE = f"archive_command=cmp -s %p {ARCHIVE}/%f || cp %p {ARCHIVE}/%f"
+COMMANDS = {
+    # pg_probackup gets only the name, too.
+    "name-only": f"test ! -f {ARCHIVE}/%f && cp pg_wal/%f {ARCHIVE}/%f",
+    "pgbackrest": "pgbackrest --stanza=db --archive-async --archive-push-queue-max=100GB "
+                  "archive-push %p"}
+
+
+@contextlib.contextmanager
+def archiving(*settings):
+    with database(2, *(f"Settings={one}" for one in settings), lease_ms=5000, started=False) as db:
+        db.nodes[0].sh(f"install -d -o postgres {ARCHIVE}")
+        for node in db.nodes:
+            node.write("/etc/pgbackrest.conf",
+                       f"[global]\nrepo1-path={ARCHIVE}\ncompress-type=lz4\nlog-level-file=off\n"
+                       f"spool-path=/var/lib/postgresql/spool\n[db]\npg1-path={DATA}\n")
+        db.start()
+        yield db
+
+
+def finish_segments(db, count):
+    """Returns their names."""
+    names = []
+    for _ in range(count):
+        db.goes_on()
+        names += wait_for(lambda: db.sql("SELECT pg_walfile_name(pg_switch_wal() - 1)"),
+                          "it answers")
+    return names
+
+
+def remove_old_wal(db):
+    finish_segments(db, 1)
+    for node in db.whole():
+        db.sql("CHECKPOINT", node.address)
+
+
+def wait_until_removed(db, name):
+    def holders():
+        remove_old_wal(db)
+        return [node for node in db.nodes if node.succeeds(f"test -e {DATA}/pg_wal/{name}")]
+    wait_for(holders, "the servers remove the segment", PATIENCE_S, until=lambda some: not some)
+
+
+def assert_archive_gets(db, names):
+    db.nodes[0].sh(f"chmod 755 {ARCHIVE}")
+    wait_for(lambda: [name for name in names if name not in db.nodes[0].sh(f"ls -R {ARCHIVE}")],
+             "the archive lacks nothing", 75, until=lambda missing: not missing)
+
+
+@pytest.mark.parametrize("tool", COMMANDS)
+def test_a_command_finds_a_file_that_only_the_spool_has_kept(tool):
+    if tool == "pgbackrest" and (OTHER_BIN or not shutil.which(tool)):
+        pytest.skip("no pgBackRest for this PostgreSQL is installed")
+    with archiving("archive_mode=on", f"archive_command={COMMANDS[tool]}", *NO_SPARE_WAL) as db:
+        former, target = db.whole()
+        if tool == "pgbackrest":
+            as_postgres(former, "pgbackrest --stanza=db stanza-create")
+        former.sh(f"chmod 0 {ARCHIVE}")
+        names = finish_segments(db, 3)
+        db.switch_over(target)
+        wait_until_removed(db, names[0])
+        assert_archive_gets(db, names)
+        db.stops_saying(target, "archive")
