@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "resources/types/postgresql/backups/archive.h"
+#include "resources/types/postgresql/backups/archive_watch.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
@@ -28,6 +29,13 @@ const char *recovery_start_server(struct instance *in, const char *role)
 
     if (in->database.is_prepared)
         return run_prepared_recovery(in, role);
+    /* The server would wait for each answer, until it is killed as hung. */
+    if (command[0] != '\0' &&
+        archive_watch_hangs(in, instance_get_numeric_property(in, "HangTimeout") / 2)) {
+        driver_log("restore_command hangs, so the new timeline skips only the numbers that the "
+                   "archive was known to have");
+        command = "";
+    }
     if (server_is_tracked() && command[0] == '\0')
         return server_write_role_conf(in, role);
     /* Only a start can keep the server from following a later timeline that the archive has. */

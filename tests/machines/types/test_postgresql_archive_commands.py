@@ -76,3 +76,17 @@ def test_a_command_finds_a_file_that_only_the_spool_has_kept(tool):
         wait_until_removed(db, names[0])
         assert_archive_gets(db, names)
         db.stops_saying(target, "archive")
+
+
+def test_a_forced_promotion_does_not_wait_for_an_archive_that_hangs():
+    with archiving("archive_mode=on", "archive_command=sleep 1000", "restore_command=sleep 1000",
+                   "wal_keep_size=64MB") as db:
+        primary, standby = db.whole()
+        offline(standby)
+        wait_for(lambda: db.record().get("standbys") == "", "the primary is alone", PATIENCE_S)
+        primary.machine.try_run("holdfast", "group", "offline", "db", "--wait")
+        offline(primary)
+        online(standby)
+        standby.holdfast("group", "online", "db")
+        standby.sh(re.findall("`([^`]*)`", db.says(standby, "accept-loss"))[-1])
+        wait_for(lambda: db.sql("SELECT pg_is_in_recovery()") == [False], "it is promoted", 60)

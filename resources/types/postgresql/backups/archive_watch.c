@@ -66,6 +66,19 @@ static bool ask(struct instance *in, struct question *q, const char *name, const
     return command[0] != '\0';
 }
 
+bool archive_watch_hangs(struct instance *in, uint32_t limit_ms)
+{
+    static const char target[] = "pgsql_tmp_holdfast_history";
+    const char *name = instance_text(in, "%08" PRIX64 ".history", in->database.timeline + 1);
+    uint64_t begin_ms = clock_boot_ms();
+
+    tool_run(in,
+             ARGV("/bin/sh", "-c", script, "sh", in->data,
+                  command_expand(in, settings_restore_command(in), name, target), target, name),
+             limit_ms);
+    return elapsed_ms(begin_ms) >= limit_ms;
+}
+
 static bool was_skipped(struct instance *in, uint64_t timeline)
 {
     return timeline < in->database.timeline &&

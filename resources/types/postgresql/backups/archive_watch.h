@@ -18,6 +18,8 @@ const char *archive_watch_timelines(struct instance *in);
  * archive-push-queue-max. Segments that have disappeared before they were seen as archived are
  * checked in the same way. `waiting` is the number of files that wait for the archiver now. */
 void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiting);
+/* Return whether restore_command takes `limit_ms` without an answer. Blocks for that long. */
+bool archive_watch_hangs(struct instance *in, uint32_t limit_ms);
 void archive_watch_cancel(void);
 
 #endif
