@@ -90,3 +90,54 @@ def test_a_forced_promotion_does_not_wait_for_an_archive_that_hangs():
         standby.holdfast("group", "online", "db")
         standby.sh(re.findall("`([^`]*)`", db.says(standby, "accept-loss"))[-1])
         wait_for(lambda: db.sql("SELECT pg_is_in_recovery()") == [False], "it is promoted", 60)
+
+
+def move_with_stray_wal(db):
+    """Returns the former primary, which needs a rewind."""
+    former, target = db.whole()
+    with without_wal(target):
+        db.local(former, "SET synchronous_commit = local; CREATE TEMP TABLE stray ()")
+        former.machine.try_run("holdfast", "group", "move", "db", "--to", target.name, "--set",
+                               "postgresql=immediate", "--wait")
+    return former
+
+
+def test_rewinds_keep_the_waiting_files_of_copies_that_always_archive():
+    with archiving("archive_mode=always", REPEATABLE, "wal_keep_size=0") as db:
+        db.whole()[0].sh(f"chmod 0 {ARCHIVE}")
+        names = finish_segments(db, 2)
+        for _ in range(2):
+            former = move_with_stray_wal(db)
+            remove_old_wal(db)
+            assert "the rewind has finished" in db.log(former)
+        assert_archive_gets(db, names)
+
+
+def test_a_copy_that_always_archives_is_not_rewound_to_one_that_lacks_its_waiting_files():
+    with archiving("archive_mode=always", REPEATABLE) as db:
+        primary, standby = db.whole()
+        offline(standby)
+        primary.sh(f"chmod 0 {ARCHIVE}")
+        names = finish_segments(db, 2)
+        standby.sh(f"rm -r {DATA}")
+        online(standby)
+        former = move_with_stray_wal(db)
+        wait_for(lambda: re.search("rewind has (finished|failed)", db.log(former)),
+                 "a rewind is tried", PATIENCE_S)
+        assert_archive_gets(db, names)
+        db.whole()
+
+
+def test_a_change_to_always_keeps_what_is_owed():
+    with archiving("archive_mode=on", REPEATABLE, *NO_SPARE_WAL) as db:
+        former, target = db.whole()
+        former.sh(f"chmod 0 {ARCHIVE}")
+        names = finish_segments(db, 3)
+        db.set(*(f"Settings={one}" for one in ("archive_mode=always", REPEATABLE, *NO_SPARE_WAL)))
+        offline(target)
+        online(target)
+        db.whole()
+        db.switch_over(target)
+        wait_until_removed(db, names[0])
+        assert_archive_gets(db, names)
+        wait_for(lambda: not db.attributes("wal-archive"), "the ledger is dropped", PATIENCE_S)

@@ -484,6 +484,11 @@ const char *settings_altered_value(struct instance *in, const char *name)
     return NULL;
 }
 
+bool settings_archive_always(struct instance *in)
+{
+    return false;
+}
+
 bool settings_have_recovery_target(struct instance *in)
 {
     return false;

@@ -35,7 +35,7 @@ enum {
 };
 
 static const char settings_query[] =
-    "SELECT setting = 'on' AS is_on, setting = 'always' AS is_always, "
+    "SELECT setting <> 'off' AS is_on, setting = 'always' AS is_always, "
     "CASE WHEN setting <> 'off' THEN current_setting('archive_command') END AS command, "
     "current_setting('archive_library') <> '' AS uses_library, "
     "pg_size_bytes(current_setting('wal_segment_size')) AS segment_bytes "
@@ -93,7 +93,7 @@ static void finish_replacing_archiver(struct instance *in);
 
 bool archive_can_hold(struct instance *in)
 {
-    return (archive.are_known && !archive.is_on && !archive.is_always) ||
+    return (archive.are_known && !archive.is_on) ||
            (settings_altered_value(in, "archive_command") == NULL &&
             settings_altered_value(in, "archive_library") == NULL);
 }
@@ -204,14 +204,14 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
                                  .since = in->database.timeline,
                                  .timeline = in->database.timeline};
 
-    archive.progress = archive.is_on || archive.is_always ? archiver_read_progress(in, &fresh)
-                                                          : (struct archiver_progress){0};
+    archive.progress =
+        archive.is_on ? archiver_read_progress(in, &fresh) : (struct archiver_progress){0};
     archiver_offer_skipped_segments(in, &archive.progress);
     const char *given = settings_given_value(in, "archive_mode");
 
     /* An older driver would not keep the ledger as the next primary. A setting that has only
      * disappeared may be a mistake, so the operator has to say that no archive is wanted. */
-    if (!in->view.keeps_wal || rules_older_drivers(&in->view) != 0 || archive.is_always ||
+    if (!in->view.keeps_wal || rules_older_drivers(&in->view) != 0 ||
         (given != NULL && name_is_in_list(given, "off false no 0"))) {
         *l = (struct ledger){0};
         return;
@@ -236,6 +236,9 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
     l->goes_on = l->has_gap;
     l->uses_library = archive.uses_library;
     note_progress(l, fresh.timeline, archive.progress);
+    /* What was left before the change to `always` waits for no archiver, so it is seen through. */
+    if (archive.is_always && (is_new || (l->count == 0 && l->timeline == fresh.timeline)))
+        *l = (struct ledger){0};
 }
 
 /* Bring the ledger up to date with this primary, whose server is stopped. */
@@ -273,6 +276,8 @@ void archive_forget_waiting_files(struct instance *in, bool are_copied)
      * archive_mode=always, which has no ledger, it would remove those before it archives them. */
     if (l.system != 0)
         archiver_skip_unmarked_segments(in);
+    else if (settings_archive_always(in)) /* It has taken over its source's waiting files. */
+        return;
     if (are_copied || (l.system != 0 && l.uses_library == 0))
         archiver_skip_waiting_files(in, wal_files_list(in, WAL_STATUS), are_copied ? NULL : &l);
 }
@@ -492,7 +497,7 @@ static const char *describe_kept_files(struct instance *in, const struct ledger 
 
 static const char *find_primary_problem(struct instance *in, const struct ledger *l)
 {
-    const char *stray = archive.is_on || archive.is_always ? archive_watch_timelines(in) : NULL;
+    const char *stray = archive.is_on ? archive_watch_timelines(in) : NULL;
     const char *kept = describe_kept_files(in, l, archive.progress.waiting);
 
     if (kept != NULL || stray != NULL)
@@ -505,7 +510,7 @@ static const char *find_primary_problem(struct instance *in, const struct ledger
                              cluster_delete_command(in, ARCHIVE_PREFIX));
     if (l->count > 0 && elapsed_ms(archive.whole_ms) > PATIENCE_MS)
         return describe_hole(in, l);
-    if ((archive.is_on || archive.is_always) && archive.progress.waiting_since != 0 &&
+    if (archive.is_on && archive.progress.waiting_since != 0 &&
         time(NULL) - archive.progress.waiting_since > WAITING_S)
         return "WAL has waited for archive_command for over a minute, so a restore would lack "
                "commits, and the disk will fill: see the server's log";
@@ -518,7 +523,7 @@ static const char *find_standby_problem(struct instance *in, const struct ledger
 
     if (kept != NULL)
         return kept;
-    if (l->system == 0 || l->has_gap != 0 || !archive.are_known || archive.is_always ||
+    if (l->system == 0 || l->has_gap != 0 || !archive.are_known ||
         (archive.is_on && (archive.command != NULL || archive.uses_library)))
         return NULL;
     return "the database has been archiving its WAL, but this copy would not after a failover: put "

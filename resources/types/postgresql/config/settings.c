@@ -113,6 +113,16 @@ const char *settings_configured_value(struct instance *in, const char *name)
                : find_value(in, instance_read_file(in, work_path(in, "postgresql.conf")), name);
 }
 
+bool settings_archive_always(struct instance *in)
+{
+    /* A new clone has no composed postgresql.conf yet. */
+    const char *mode = settings_given_value(in, "archive_mode");
+
+    mode = mode != NULL ? mode : settings_altered_value(in, "archive_mode");
+    mode = mode != NULL ? mode : find_value(in, node_files_read_settings(in).lines, "archive_mode");
+    return mode != NULL && strcasecmp(mode, "always") == 0;
+}
+
 const char *settings_value_at_start(struct instance *in, const char *name)
 {
     const char *options = instance_read_file(in, instance_text(in, "%s/postmaster.opts", in->data));

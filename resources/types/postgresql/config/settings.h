@@ -51,6 +51,8 @@ const char *settings_given_value(struct instance *in, const char *name);
 const char *settings_altered_value(struct instance *in, const char *name);
 /* Get the value that ALTER SYSTEM, Settings or the node's files give a setting; NULL: none. */
 const char *settings_configured_value(struct instance *in, const char *name);
+/* Return whether the server archives as a standby, too. */
+bool settings_archive_always(struct instance *in);
 /* Get the value that the server's last command line has given a setting for the driver's login;
  * NULL: none, as from an older driver. */
 const char *settings_value_at_start(struct instance *in, const char *name);

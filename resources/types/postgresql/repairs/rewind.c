@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "resources/types/postgresql/backups/archive_ledger.h"
 #include "resources/types/postgresql/backups/wal_files.h"
+#include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/repairs/kept_files.h"
 #include "resources/types/postgresql/repairs/space.h"
@@ -269,6 +270,40 @@ static const char *find_wal_shortage(struct instance *in)
                          needed_bytes / MIB, wal, free_bytes / MIB);
 }
 
+/* A copy with archive_mode=always has no spool, and pg_rewind gives it the source's waiting files
+ * in place of its own. A source that was cloned while the archive was away lacks the earlier ones.
+ * If the source has archived a file instead, this copy's archiver will soon have done so, too. */
+static const char *find_last_copy_of_wal(struct instance *in)
+{
+    struct session *s = &rewinding.witness;
+
+    if (!settings_archive_always(in))
+        return NULL;
+    if (sql_run(s, "",
+                instance_text(in,
+                              "SELECT pg_size_bytes(current_setting('wal_segment_size')) AS bytes, "
+                              "encode(pg_read_binary_file('pg_wal/%08" PRIX64 ".history', 0, "
+                              "1000000, true), 'escape') AS history, string_agg(f, ' ') AS status "
+                              "FROM pg_ls_dir('pg_wal/archive_status', true, false) f",
+                              in->view.record.timeline),
+                SOURCE_MS) != SQL_DONE)
+        return "the primary does not answer";
+    const struct ledger sizes = {.segment_bytes = sql_number(s, 0, "bytes")};
+    const struct wal_names own = wal_files_list(in, WAL_STATUS);
+    struct wal_range file;
+
+    for (size_t i = 0; i < own.count; i++)
+        if (wal_file_parse(&sizes, own.items[i], ".ready", &file) &&
+            file.end * sizes.segment_bytes <=
+                history_fork_position(sql_text(s, 0, "history"), file.timeline) &&
+            strstr(sql_text(s, 0, "status"), own.items[i]) == NULL)
+            return instance_text(in,
+                                 "it would drop %s, which waits for the archive here and not on "
+                                 "the primary: make archive_command work on this node",
+                                 wal_file_name(&sizes, file.timeline, file.first, &in->arena));
+    return own.fault;
+}
+
 static const char *write_marker(struct instance *in)
 {
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
@@ -303,6 +338,7 @@ const char *rewind_prepare(struct instance *in, const char *source)
     const char *fault = call_witness(in, source);
 
     fault = fault != NULL ? fault : find_wal_shortage(in);
+    fault = fault != NULL ? fault : find_last_copy_of_wal(in);
     fault = fault != NULL ? fault : kept_files_set_aside(in, true);
     fault = fault != NULL ? fault : write_marker(in);
     if (fault != NULL) {
