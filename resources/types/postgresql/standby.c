@@ -644,6 +644,8 @@ static const char *reconcile_running_standby(struct instance *in, const struct c
         upkeep_sync_configuration(in, false);
         archive_reconcile(in, f->position);
         retention_reconcile(in, NULL);
+    } else {
+        archive_reconcile_without_server(in);
     }
     if (f->is_paused && !driver_in_maintenance())
         restart_if_primary_raised_limits(in);
@@ -669,7 +671,7 @@ static const char *reconcile_stopped_copy(struct instance *in)
         fault = adopt_lineage(in);
     if (fault != NULL)
         return fault;
-    archive_reconcile_stopped(in);
+    archive_reconcile_without_server(in);
     if (in->database.system == 0) {
         in->report.role = ROLE_EMPTY;
         clone_if_primary_is_reachable(in, "it has no usable data");

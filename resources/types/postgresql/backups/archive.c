@@ -614,13 +614,13 @@ void archive_reconcile(struct instance *in, uint64_t position)
                 is_primary ? find_primary_problem(in, &l) : find_standby_problem(in, &l));
 }
 
-void archive_reconcile_stopped(struct instance *in)
+void archive_reconcile_without_server(struct instance *in)
 {
     struct ledger l = read_ledger(in);
     const char *former = ledger_format(&l, &in->arena);
 
     archive.is_helping = false;
-    archive.position = 0;
+    archive.position = server_is_tracked() ? archive.position : 0;
     if (driver_in_maintenance() || give_up_if_asked(in, &l))
         return;
     tend_spool(in, &l);
@@ -649,9 +649,7 @@ void archive_reconcile_stopped(struct instance *in)
 
 bool archive_needs_this_copy(void)
 {
-    /* Nothing updates `is_helping` while a standby refuses logins, and only a repair may end that.
-     */
-    return archive.is_helping && archive_push_makes_progress();
+    return archive.is_helping;
 }
 
 void archive_pause(struct instance *in)

@@ -14,8 +14,9 @@
 /* Take one step for a running server in either role. Needs a loaded `in->view`. The copy has
  * flushed its WAL up to `position`. */
 void archive_reconcile(struct instance *in, uint64_t position);
-/* Take one step for a server that is stopped, outside a repair. Needs a loaded `in->view`. */
-void archive_reconcile_stopped(struct instance *in);
+/* Take one step for a server that is stopped or does not answer, outside a repair. Needs a loaded
+ * `in->view`. */
+void archive_reconcile_without_server(struct instance *in);
 /* Delay the archiving of the server's own WAL, or let it go on: invariant 7 of rules.h. */
 const char *archive_hold(struct instance *in, bool holds);
 /* Return whether archive_hold() would work. ALTER SYSTEM overrides it. */
