@@ -10,7 +10,7 @@ KEY = f"{DATA}/server.key"
 
 @pytest.fixture(scope="module")
 def db():
-    with database(3, "RestartThreshold=100") as running:
+    with database(3) as running:
         yield running
 
 
