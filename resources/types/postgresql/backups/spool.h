@@ -14,6 +14,8 @@
  *   would overwrite a linked file.
  * - A file leaves the spool only when the ledger no longer lacks it.
  * The writer may be lost, so each other copy links the files of former primaries that it has, too.
+ * That also covers the one exception: pg_rewind empties each file that its source has, and then
+ * copies it again. After an interruption, only the source's link is whole.
  *
  * A function that returns a text returns NULL, or else what is wrong. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_SPOOL_H
