@@ -49,6 +49,14 @@ void standby_predict_disk_protection(struct standby *s, const struct value *ques
     done(&(struct guard_prediction){0}, "", data);
 }
 
+void standby_run_task(struct standby *s, const struct value *question, standby_task_done done,
+                      void *data)
+{
+    (void)s;
+    (void)question;
+    done(NULL, data);
+}
+
 void standby_serve_comparison(struct standby *s, uint32_t caller, const struct value *params,
                               struct rpc_request *request)
 {
