@@ -156,6 +156,18 @@ const char *controldata_field(const char *control, const char *label)
     return found + strspn(found, ": ");
 }
 
+/* After a rewind, the control file has the source's latest checkpoint, and only the label has the
+ * earlier one at which the replay begins. */
+uint64_t directory_find_recovery_start(struct instance *in)
+{
+    const char *label = instance_read_file(in, data_path(in, "backup_label"));
+
+    return wal_position_parse(label != NULL
+                                  ? controldata_field(label, "START WAL LOCATION")
+                                  : controldata_field(directory_run_pg_controldata(in),
+                                                      "Latest checkpoint's REDO location"));
+}
+
 static uint64_t controldata_timeline(const char *control)
 {
     return strtoull(controldata_field(control, "Latest checkpoint's TimeLineID"), NULL, 10);

@@ -26,6 +26,8 @@ const char *directory_check_identity(struct instance *in);
 /* Get the output of pg_controldata, or one value from that output; "" if there is none. */
 const char *directory_run_pg_controldata(struct instance *in);
 const char *controldata_field(const char *control, const char *label);
+/* Get the position from which a stopped server would replay its WAL; 0 if that is unknown. */
+uint64_t directory_find_recovery_start(struct instance *in);
 /* Return whether the WAL of a stopped primary is known to end before `position`. */
 bool directory_wal_ends_before(struct instance *in, uint64_t position);
 /* Read the WAL of a standby whose server receives none, and get the end of its last whole record.

@@ -123,7 +123,14 @@ const char *directory_install_new_data(struct instance *in, bool as_standby)
 const char *controldata_field(const char *control, const char *label)
 {
     (void)control;
-    return strstr(label, "REDO location") != NULL ? position_text(world.current->data.redo) : "";
+    (void)label;
+    return "";
+}
+
+uint64_t directory_find_recovery_start(struct instance *in)
+{
+    (void)in;
+    return world.current->data.redo * world.record_bytes;
 }
 
 uint64_t disk_free_bytes(const char *path)

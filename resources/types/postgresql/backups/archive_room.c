@@ -67,8 +67,7 @@ static uint64_t find_oldest_needed(struct instance *in)
 {
     if (in->database.system == 0)
         return UINT64_MAX;
-    uint64_t redo = wal_position_parse(
-        controldata_field(directory_run_pg_controldata(in), "Latest checkpoint's REDO location"));
+    uint64_t redo = directory_find_recovery_start(in);
     uint64_t limit = read_slot_limit(in);
 
     return redo - MIN(redo, limit);
