@@ -441,8 +441,8 @@ static bool is_listed_as_blocked(const char *query)
     return false;
 }
 
-/* Such a query is not repeated while the lock lasts: it would delay the others, and fill the log.
- */
+/* A query that has waited for a lock is not repeated while that lock lasts: it would delay the
+ * others, and fill the log. */
 static bool query_is_still_blocked(struct instance *in, const char *query)
 {
     if (is_listed_as_blocked(query))

@@ -128,7 +128,8 @@ def test_the_clause_of_a_function_does_not_outlast_it(db: Database) -> None:
 def test_a_cured_subscription_loses_no_row_in_a_failover(db: Database) -> None:
     primary, publisher, other = db.whole()
     as_postgres(publisher, "initdb -A trust -N ~/pub; "
-                "echo 'host all all samenet trust' >>~/pub/pg_hba.conf; pg_ctl -D ~/pub -l ~/pub.log "
+                "echo 'host all all samenet trust' >>~/pub/pg_hba.conf; "
+                "pg_ctl -D ~/pub -l ~/pub.log "
                 "-o '-p 5499 -k /tmp -c wal_level=logical -c listen_addresses=*' start")
     psql(publisher, "CREATE TABLE orders (n serial PRIMARY KEY); "
                     "CREATE PUBLICATION orders FOR TABLE orders", port=5499)
@@ -207,7 +208,8 @@ def test_an_invalidated_slot_of_holdfast_is_named(db: Database) -> None:
 
     def is_named() -> bool:
         write_wal(db, 2)
-        return "invalidated the slot holdfast (behind by max_slot_wal_keep_size)" in db.notice(primary)
+        notice = db.notice(primary)
+        return "invalidated the slot holdfast (behind by max_slot_wal_keep_size)" in notice
     wait_for(is_named, "the loss is named", PATIENCE_S)
     db.set("Settings-=max_slot_wal_keep_size")
     db.says(primary, f"The copies on {away.name} may need a clone")

@@ -64,7 +64,8 @@ def replace_driver(node: Host) -> None:
     node.sh(f"kill -9 {min(map(int, node.pids('drivers/postgresql serve')))}")
 
 
-def test_a_vacuum_that_waits_for_a_dump_is_named_and_lost_standbys_are_dropped(db: Database) -> None:
+def test_a_vacuum_that_waits_for_a_dump_is_named_and_lost_standbys_are_dropped(
+        db: Database) -> None:
     primary, *standbys = db.whole()
     with session(db) as vacuum, session(db) as dump:
         dump.cursor().execute("BEGIN; SELECT FROM pg_roles")

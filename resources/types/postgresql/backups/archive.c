@@ -236,7 +236,7 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
     l->goes_on = l->has_gap;
     l->uses_library = archive.uses_library;
     note_progress(l, fresh.timeline, archive.progress);
-    /* What was left before the change to `always` waits for no archiver, so it is seen through. */
+    /* No archiver takes the files from before the change to `always`, so their ledger stays. */
     if (archive.is_always && (is_new || (l->count == 0 && l->timeline == fresh.timeline)))
         *l = (struct ledger){0};
 }
@@ -276,7 +276,7 @@ void archive_forget_waiting_files(struct instance *in, bool are_copied)
      * archive_mode=always, which has no ledger, it would remove those before it archives them. */
     if (l.system != 0)
         archiver_skip_unmarked_segments(in);
-    else if (settings_archive_always(in)) /* It has taken over its source's waiting files. */
+    else if (settings_archive_always(in)) /* The copy archives its source's waiting files. */
         return;
     if (are_copied || (l.system != 0 && l.uses_library == 0))
         archiver_skip_waiting_files(in, wal_files_list(in, WAL_STATUS), are_copied ? NULL : &l);

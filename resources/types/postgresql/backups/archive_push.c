@@ -19,7 +19,7 @@ enum {
     COMMAND_MS = 300000,
     AGAIN_MS = 2000,
     AGAIN_MS_MAX = 30000,
-    FAILURES_IN_A_ROW = 3, /* So many mean that the archive is away, and refuses no single file. */
+    FAILURES_IN_A_ROW = 3, /* Then the archive is away, rather than refusing a single file. */
 };
 
 /* The arguments are the data directory, the archive command for the link in STAGE, that for the

@@ -7,7 +7,7 @@
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/server.h"
 
-/* Whose WAL a file in the spool is. */
+/* The database and the history to which a file in the spool belongs. */
 struct origin {
     uint64_t system, lineage;
 };

@@ -12,7 +12,7 @@ void lock_waits_prepare(struct session *s);
  * `s` must be connected, and loses its result. Blocks for a second at most. */
 const char *lock_waits_ask(struct instance *in, struct session *s);
 
-/* What the kernel shows of a server, for a driver that cannot log in. */
+/* The server's processes as the kernel shows them, for a driver that cannot log in. */
 struct process_survey {
     bool login_waits; /* A login of the driver waits for a lock. */
     /* The longest time for which a process has been stopped or in one uninterruptible wait, as for

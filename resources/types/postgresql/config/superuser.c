@@ -1,5 +1,5 @@
-/* Nobody can ask a server for its roles without knowing one, and a standby has no single-user mode.
- * So this file reads pg_authid itself: see "Database Page Layout" in PostgreSQL's manual. */
+/* This file reads pg_authid itself, because a query for the roles needs a known role, and a standby
+ * has no single-user mode. See "Database Page Layout" in PostgreSQL's manual. */
 #include "resources/types/postgresql/config/superuser.h"
 
 #include <fcntl.h>

@@ -128,7 +128,7 @@ const char *old_server_log_in(struct instance *in, struct old_server *old)
     const char *const roles[] = {superuser_find(in, in->user), in->user};
     const char *fault = NULL;
 
-    for (size_t i = 0; i < COUNT(hosts) * COUNT(roles); i++) {
+    for (unsigned i = 0; i < COUNT(hosts) * COUNT(roles); i++) {
         const char *host = hosts[i / COUNT(roles)], *role = roles[i % COUNT(roles)];
 
         if (host == NULL || (i % COUNT(roles) > 0 && strcmp(role, roles[0]) == 0))
