@@ -1,6 +1,13 @@
 #include "resources/types/postgresql/config/advice.h"
 
+#include <dirent.h>
+#include <errno.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "base/format/shell_quote.h"
+#include "base/text.h"
+#include "resources/schema/quote.h"
 #include "resources/types/postgresql/config/settings.h"
 #include "resources/types/postgresql/config/sockets.h"
 #include "resources/types/postgresql/config/unsafe_commits.h"
@@ -79,10 +86,43 @@ static const char *find_unknown_distant_node(struct instance *in)
     return NULL;
 }
 
+/* pg_rewind has the source read each of its files, and fails at an unreadable one only after it has
+ * begun to write. Only the top directory is searched, since others put their files there. */
+static const char *check_foreign_files(struct instance *in)
+{
+    DIR *dir = opendir(in->data);
+    const char *warning = NULL;
+
+    if (dir == NULL)
+        return NULL;
+    for (const struct dirent *e = NULL; warning == NULL && (e = readdir(dir)) != NULL;) {
+        const char *path = instance_text(in, "%s/%s", in->data, e->d_name);
+        struct stat status;
+
+        if (strcmp(e->d_name, "..") == 0 || stat(path, &status) != 0)
+            continue;
+        bool is_plain = S_ISREG(status.st_mode) || S_ISDIR(status.st_mode);
+
+        if (is_plain && (eaccess(path, R_OK) == 0 || errno != EACCES))
+            continue;
+        warning = instance_text(
+            in,
+            "no copy can be rewound from this one, because %s cannot read a file of the data "
+            "directory: %s. The file: %s",
+            in->user,
+            text_starts_with(e->d_name, ".s.PGSQL.")
+                ? "take that directory out of unix_socket_directories, and restart the copies"
+                : "move it elsewhere",
+            quote_private(path, &in->arena));
+    }
+    closedir(dir);
+    return warning;
+}
+
 static void check_replication(struct instance *in, const struct session *s)
 {
-    const char *texts[2];
-    size_t count = 0;
+    const char *texts[3] = {in->report.role == ROLE_PRIMARY ? check_foreign_files(in) : NULL};
+    size_t count = texts[0] != NULL;
 
     if (sql_is_true(s, 0, "is_delayed"))
         texts[count++] = "recovery_min_apply_delay keeps a standby from replicating after a "

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "resources/schema/quote.h"
 #include "resources/types/postgresql/server.h"
+#include "resources/types/postgresql/takeover/overridden_rules.h"
 
 enum { KEYTAB_FIRST_BYTE = 5 };
 
@@ -21,6 +22,8 @@ static const char rules_query[] =
     "address, error, type IS NULL AS is_wrong, auth_method || coalesce(options::text, '') AS "
     "method, "
     "(type, database, user_name, address, netmask)::text AS rule, "
+    "concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), "
+    "address, netmask, auth_method) AS line, "
     "user_name = '{" REPLICATION_USER "}' OR ((type = 'local' OR address IN ('localhost', "
     "'127.0.0.1', '::1')) AND (user_name = ARRAY[session_user::text] OR (user_name = '{all}' AND "
     "database <@ '{all,replication}'))) AS is_own, "
@@ -68,6 +71,20 @@ static bool is_address_of_a_node(struct instance *in, const char *address)
     return false;
 }
 
+/* The rule is named by its line, because the node's own file is private. */
+static const char *check_reachable(struct instance *in, const struct session *s, int row)
+{
+    const char *item = overridden_rules_find_item(in, sql_text(s, row, "line"));
+
+    if (item == NULL)
+        return NULL;
+    return instance_text(in,
+                         "the rule that `SELECT * FROM pg_hba_file_rules WHERE line_number = %s` "
+                         "shows has no effect, because %s of Access comes before it: put it first "
+                         "in Access, or remove it",
+                         sql_text(s, row, "line_number"), item);
+}
+
 static void read_rule(struct instance *in, struct reading *r, const struct session *s, int row)
 {
     const char *error = sql_text(s, row, "error"), *map = sql_text(s, row, "map");
@@ -90,6 +107,8 @@ static void read_rule(struct instance *in, struct reading *r, const struct sessi
                           "a rule in Access or in pg_hba.conf has no effect. Remove "
                           "it, or turn on what it needs. PostgreSQL says: %s",
                           quote_private(error, &in->arena));
+    else if (r->finding.advice == NULL)
+        r->finding.advice = check_reachable(in, s, row);
     if (map[0] != '\0')
         r->maps = instance_text(in, "%s\n%s\n", r->maps, map);
     r->checks_clients |= sql_is_true(s, row, "checks_clients");

@@ -23,6 +23,7 @@ struct hba_rule {
     const char *type, *databases, *users, *method;
     const char *clients; /* The fields before the method. */
     const char *options;
+    const char *address;      /* With its mask; "" in a local rule. */
     struct network *networks; /* NULL: any address. */
     size_t network_count;
 };
@@ -76,6 +77,7 @@ static void take_address(struct instance *in, char **rest, struct hba_rule *r)
     struct network n = {.family = strchr(field, ':') != NULL ? AF_INET6 : AF_INET};
 
     r->clients = instance_text(in, "%s %s", r->clients, field);
+    r->address = field;
     r->networks = arena_alloc(&in->arena, NETWORKS_MAX * sizeof *r->networks);
     if (name_is_in_list(field, "samenet samehost")) {
         list_own_networks(r, strcmp(field, "samehost") == 0);
@@ -93,6 +95,7 @@ static void take_address(struct instance *in, char **rest, struct hba_rule *r)
     if (slash == NULL) {
         field = take_field(rest);
         inet_pton(n.family, field, n.mask);
+        r->address = instance_text(in, "%s %s", r->address, field);
         r->clients = instance_text(in, "%s %s", r->clients, field);
     }
     r->networks[r->network_count++] = n;
@@ -105,7 +108,8 @@ static struct hba_rule parse_hba_rule(struct instance *in, const char *line)
     struct hba_rule r = {
         .type = strtok_r(arena_strndup(&in->arena, line, strcspn(line, "#")), SPACES, &rest),
         .method = "",
-        .options = ""};
+        .options = "",
+        .address = ""};
 
     if (r.type == NULL || (strcmp(r.type, "local") != 0 && !text_starts_with(r.type, "host")))
         return r;
@@ -241,4 +245,70 @@ void overridden_rules_print(struct instance *in, struct old_server *old, const c
                           given.clients, given.method, own.clients, own.method,
                           own.options[0] != '\0' ? " ..." : "");
     }
+}
+
+/* ------------------------------------------------ rules that never match */
+
+static bool names_cover(struct instance *in, const char *list, const char *other,
+                        bool are_databases)
+{
+    const char *listed = instance_text(in, ",%s,", list);
+    char *rest = arena_strdup(&in->arena, other);
+
+    for (const char *name = NULL; (name = strsep(&rest, ",")) != NULL;)
+        if (strstr(listed, instance_text(in, ",%s,", name)) == NULL &&
+            (strstr(listed, ",all,") == NULL ||
+             (are_databases && strcmp(name, "replication") == 0)))
+            return false;
+    return true;
+}
+
+static bool has_network(const struct hba_rule *r, const struct network *inner)
+{
+    for (size_t k = 0; k < r->network_count; k++) {
+        bool is_inside = networks_overlap(&r->networks[k], inner);
+
+        for (size_t i = 0; i < (inner->family == AF_INET ? sizeof(in_addr_t) : ADDRESS_BYTES); i++)
+            is_inside &= (r->networks[k].mask[i] & ~inner->mask[i]) == 0;
+        if (is_inside)
+            return true;
+    }
+    return false;
+}
+
+static bool addresses_cover(const struct hba_rule *a, const struct hba_rule *b)
+{
+    if (strcmp(a->address, "all") == 0 || strcmp(a->address, b->address) == 0)
+        return true;
+    for (size_t i = 0; i < b->network_count; i++)
+        if (!has_network(a, &b->networks[i]))
+            return false;
+    return b->network_count > 0;
+}
+
+static bool rule_covers(struct instance *in, const struct hba_rule *a, const struct hba_rule *b)
+{
+    return (strcmp(a->type, b->type) == 0 ||
+            (strcmp(a->type, "host") == 0 && strcmp(b->type, "local") != 0)) &&
+           addresses_cover(a, b) && names_cover(in, a->databases, b->databases, true) &&
+           names_cover(in, a->users, b->users, false);
+}
+
+const char *overridden_rules_find_item(struct instance *in, const char *line)
+{
+    const struct hba_rule own = parse_hba_rule(in, line);
+
+    for (const char **item = instance_get_list_property(in, "Access");
+         *item != NULL && own.method[0] != '\0'; item++) {
+        const struct hba_rule given = parse_hba_rule(in, *item);
+
+        if (given.method[0] == '\0' || !rule_covers(in, &given, &own))
+            continue;
+        if (strcmp(own.method, given.method) == 0 ||
+            (name_is_in_list(own.method, "md5 scram-sha-256") &&
+             name_is_in_list(given.method, "md5 scram-sha-256")))
+            return NULL;
+        return instance_text(in, "`%s %s`", given.clients, given.method);
+    }
+    return NULL;
 }

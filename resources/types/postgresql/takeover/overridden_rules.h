@@ -9,5 +9,8 @@
 /* Print a change for each such rule in `text`, which is the content of that file. A group, a
  * pattern, an included list or a host name is taken to match anything. */
 void overridden_rules_print(struct instance *in, struct old_server *old, const char *text);
+/* Get the first item of Access that certainly matches each client of the rule `line`, in backticks
+ * and without its options. Returns NULL if there is none, or if it has the rule's method. */
+const char *overridden_rules_find_item(struct instance *in, const char *line);
 
 #endif
