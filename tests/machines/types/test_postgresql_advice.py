@@ -239,8 +239,9 @@ def test_http_checks_tell_the_replay_from_the_stream(db: Database) -> None:
     write_wal(db, 1)
     wait_for(lambda: not get(db, paused, "/readiness"), "its replay lags")
     wait_for(lambda: get(db, primary, "/patroni")["xlog"]["location"] > written, "WAL is written")
-    shown = wait_for(lambda: get(db, paused, "/readiness?mode=write"), "its stream does not")
+    shown = wait_for(lambda: get(db, paused, "/readiness?mode=write"), "its stream does not",
+                     until=lambda body: body and body["xlog"]["received_location"] >= written)
     assert shown["sync_standby"] and shown["xlog"]["paused"]
-    assert shown["xlog"]["replayed_location"] < written <= shown["xlog"]["received_location"]
+    assert shown["xlog"]["replayed_location"] < written
     assert get(db, paused, "/health?lag=1")
     psql(paused, "SELECT pg_wal_replay_resume()")

@@ -180,9 +180,12 @@ def test_text_in_postmaster_pid_is_no_connection_option(db):
     standby = db.whole()[1]
     standby.write("/tmp/mark.sed", "5s/$/' client_encoding='MARKER/\n")
     as_postgres(standby, f"cd {DATA}; cp postmaster.pid ~/pid; sed -i -f /tmp/mark.sed *.pid")
+    # The driver reads that line only if the server has no socket in the driver's own directory.
+    lock = f"{DATA}.holdfast/.s.PGSQL.5432.lock"
+    as_postgres(standby, f"mv {lock} ~/lock")
     standby.sh(f"kill -9 {min(map(int, standby.pids('drivers/postgresql serve')))}")
     db.says(standby, "does not answer")
-    as_postgres(standby, f"cp ~/pid {DATA}/postmaster.pid")
+    as_postgres(standby, f"cp ~/pid {DATA}/postmaster.pid; mv ~/lock {lock}")
     assert '"client_encoding": "MARKER"' not in db.log(standby)
 
 
