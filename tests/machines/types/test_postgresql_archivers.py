@@ -3,7 +3,8 @@ import shutil
 
 import pytest
 from hosts import wait_for
-from replicated.database import DATA, PATIENCE_S, PROGRAMS, as_postgres, database, offline, online
+from replicated.database import (DATA, OTHER_BIN, PATIENCE_S, PROGRAMS, as_postgres, database,
+                                 offline, online)
 
 pytestmark = [pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed"),
               pytest.mark.long]
@@ -22,6 +23,7 @@ def command_with_queue(limit):
 
 
 @pytest.mark.skipif(not shutil.which("pgbackrest"), reason="pgBackRest is not installed")
+@pytest.mark.skipif(bool(OTHER_BIN), reason="the system's pgBackRest may not know that version")
 def test_pgbackrest_with_a_limit_for_its_queue_takes_the_files_that_were_set_aside():
     with database(3, "Settings=archive_mode=on", command_with_queue("1GB"), lease_ms=5000) as db:
         first, second, _ = db.whole()
