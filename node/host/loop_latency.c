@@ -1,12 +1,12 @@
 #include "node/host/loop_latency.h"
 
 #include <fcntl.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "base/os/cpu_wait.h"
 
 static const uint64_t slot_ns = (uint64_t)GAP_SLOT_MS * 1000000;
 
@@ -16,6 +16,7 @@ enum { MEASURED_NS = 1000000 };
 static struct thread_use read_thread_cpu_times(const struct loop_latency *g)
 {
     struct thread_use use = {0};
+    struct thread_times times;
     struct timespec t;
     char text[96];
     ssize_t len = g->schedstat >= 0 ? pread(g->schedstat, text, sizeof text - 1, 0) : 0;
@@ -23,8 +24,7 @@ static struct thread_use read_thread_cpu_times(const struct loop_latency *g)
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
     use.cpu_ns = (uint64_t)t.tv_sec * 1000000000 + (uint64_t)t.tv_nsec;
     text[len > 0 ? len : 0] = '\0';
-    if (sscanf(text, "%*u %" SCNu64, &use.queued_ns) != 1)
-        use.queued_ns = g->use.queued_ns;
+    use.queued_ns = thread_times_parse(text, &times) ? times.wait_ns : g->use.queued_ns;
     return use;
 }
 
