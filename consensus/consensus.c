@@ -29,7 +29,6 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "base/os/fork_snapshot.h"
 #include "consensus/consensus_private.h"
 #include "consensus/guard/guard.h"
 #include "consensus/guard/longest_log_first.h"
@@ -397,7 +396,6 @@ static void maybe_closed(struct consensus *c)
     assert(c->waiting == 0);
     if (c->read != NULL)
         c->callbacks.discard(c->read);
-    fork_snapshot_free(c->forked);
     raft_uv_close(&c->io);
     guard_close(c->guard);
     transport_free(c->transport);

@@ -80,8 +80,6 @@ struct consensus {
 
     size_t image_bytes;        /* Size of the last snapshot, taken or restored; 0: none. */
     bool measuring;            /* A snapshot is wanted to measure the state. */
-    bool preparing, prepared;  /* Memory for the child that writes the next snapshot. */
-    struct fork_snapshot *forked; /* The memory that was prepared; NULL: none was free. */
     struct own_snapshot *taking;  /* Snapshot that is being written or read back; NULL: none. */
     struct snapshot_review unreadable; /* Of the last snapshot, if that was not readable; else 0. */
     const void *read_from;     /* Start of the snapshot that `read` was made from; NULL. */
@@ -189,8 +187,6 @@ void snapshot_record_success(struct consensus *c, size_t bytes, uint64_t positio
 /* Return whether the state is known to be so large that its snapshot must be written outside the
  * loop. */
 bool snapshot_is_large(const struct consensus *c);
-/* Return whether snapshot_fork() may be called. If not, have a thread prepare memory for it. */
-bool snapshot_prepare_fork(struct consensus *c);
 /* Write the snapshot that raft has requested, outside the loop. Returns false if that is not
  * possible. */
 bool snapshot_fork(struct consensus *c);

@@ -187,10 +187,6 @@ int snapshot_take(struct raft_fsm *fsm, struct raft_buffer *bufs[], unsigned *n_
         postpone_snapshot(c, NO_SPACE_MS);
         return RAFT_NOSPACE;
     }
-    if (is_large && !snapshot_prepare_fork(c)) {
-        postpone_snapshot(c, BACKLOG_MS);
-        return RAFT_BUSY;
-    }
     /* Set this now: libraft reads the number of trailing entries after this callback. */
     raft_set_snapshot_trailing(&c->raft, retention_trailing(&c->retention));
     if (is_large && snapshot_fork(c)) {

@@ -1,7 +1,6 @@
 /* Large snapshots, written and read away from the loop.
  *
- *   taken:      raft asks -> a thread prepares memory, raft is put off
- *               raft asks again -> fork -> the child writes the image, a thread waits for it
+ *   taken:      raft asks -> fork -> the child writes the image, a thread waits for it
  *               and reads it back
  *               -> guard_give_image(): raft_uv writes it to the disk in a thread of its own
  *   sent:       raft_uv reads it in a thread -> a thread checks its digest -> raft sends it
@@ -25,56 +24,14 @@
 enum { LARGE_BYTES = 1 << 20 }; /* A smaller snapshot blocks the loop for about 10 ms at most. */
 
 /* Estimate the next snapshot's size as the last one plus the log bytes applied since. That is often
- * too high, since most commands only replace data, and a needless fork copies the heap with the
- * whole Raft log. So if the last snapshot was small, measure the cluster state. */
+ * too high, since most commands only replace data, and each fork costs the loop page faults. So if
+ * the last snapshot was small, measure the cluster state. */
 bool snapshot_is_large(const struct consensus *c)
 {
     if (c->image_bytes + c->retention.bytes < LARGE_BYTES)
         return false;
-    return c->image_bytes >= LARGE_BYTES || c->preparing || c->prepared ||
-           c->callbacks.is_smaller == NULL || !c->callbacks.is_smaller(LARGE_BYTES, c->data);
-}
-
-/* ----------------------------------------------------------- preparing the fork */
-
-struct image_prepare {
-    uv_work_t work;
-    struct consensus *consensus;
-    struct fork_snapshot *forked;
-};
-
-static void prepare_fork_memory(uv_work_t *work)
-{
-    struct image_prepare *p = work->data;
-
-    p->forked = fork_snapshot_prepare(2 * HEAP_BYTES_MAX);
-}
-
-static void on_fork_prepared(uv_work_t *work, int status)
-{
-    struct image_prepare *p = work->data;
-    struct consensus *c = p->consensus;
-
-    (void)status;
-    c->preparing = false;
-    c->prepared = true;
-    c->forked = p->forked;
-    free(p);
-    consensus_unref(c);
-}
-
-bool snapshot_prepare_fork(struct consensus *c)
-{
-    if (c->prepared || c->preparing)
-        return c->prepared;
-    struct image_prepare *p = xcalloc(1, sizeof *p);
-    p->consensus = c;
-    p->work.data = p;
-    c->preparing = true;
-    consensus_ref(c);
-    if (uv_queue_work(c->loop, &p->work, prepare_fork_memory, on_fork_prepared) != 0)
-        abort(); /* uv_queue_work() fails only if given no function. */
-    return false;
+    return c->image_bytes >= LARGE_BYTES || c->callbacks.is_smaller == NULL ||
+           !c->callbacks.is_smaller(LARGE_BYTES, c->data);
 }
 
 /* ------------------------------------------------------------ taking a snapshot */
@@ -192,17 +149,12 @@ void snapshot_finish_in_thread(struct consensus *c, struct bytes *image)
 
 bool snapshot_fork(struct consensus *c)
 {
-    struct fork_snapshot *forked = c->forked;
-
-    assert(c->prepared);
-    c->prepared = false;
-    c->forked = NULL;
     if (c->callbacks.forking != NULL)
         c->callbacks.forking(c->data);
-    if (!fork_snapshot_begin(forked, encode_snapshot_in_child, c)) {
-        fork_snapshot_free(forked);
+    struct fork_snapshot *forked =
+        fork_snapshot_begin(2 * HEAP_BYTES_MAX, encode_snapshot_in_child, c);
+    if (forked == NULL)
         return false;
-    }
     struct own_snapshot *t = xcalloc(1, sizeof *t);
     t->forked = forked;
     hand_to_thread(c, t);

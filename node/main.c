@@ -128,8 +128,8 @@ static int run_daemon(struct config *config)
      * large steps it is called rarely. Memory is taken only as it is used. */
     mallopt(M_TOP_PAD, HEAP_STEP_BYTES);
     mallopt(M_TRIM_THRESHOLD, 2 * HEAP_STEP_BYTES);
-    /* Use one heap for all threads. base/os/heap_copy.h copies only that heap for a forked child,
-     * and the child also needs what another thread has read from a snapshot. */
+    /* Use one heap for all threads. Otherwise each worker would keep the memory of the largest
+     * state that it has decoded, and no other thread could use that memory. */
     mallopt(M_ARENA_MAX, 1);
     /* Lock the code in use. When a service takes all memory, the kernel first evicts code, and
      * reading it back again and again would cost the lease. Later allocations are not locked. If

@@ -1,18 +1,14 @@
-/* Reports how much more memory this process may use, and how much there is for guests. */
+/* Reports how much memory the machine has for guests. */
 #ifndef HOLDFAST_BASE_OS_MEMORY_LEFT_H
 #define HOLDFAST_BASE_OS_MEMORY_LEFT_H
 
 #include <stdint.h>
 
-/* Get the smaller of two amounts, in bytes: the machine's available memory, and the memory that the
- * cgroups of this process may still take. A limit that cannot be read is ignored. `root` is "", or
- * in tests the directory that contains `proc` and `sys`. The function reads files, so do not call
- * it on the loop. */
-uint64_t memory_left(const char *root);
 /* Get the memory that all guests of this machine may use together, in bytes; UINT64_MAX: it is not
  * known. That is the physical memory, or the limit of the container that this machine is, less a
  * tenth, but at most 4 GiB, for the host. A limit on the cgroup of libvirt's guests counts in
- * full. Limits on this process do not bind guests. Reads files, like memory_left(). */
+ * full. Limits on this process do not bind guests. `root` is "", or in tests the directory that
+ * contains `proc` and `sys`. The function reads files, so do not call it on the loop. */
 uint64_t memory_for_guests(const char *root);
 
 #endif

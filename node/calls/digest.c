@@ -58,8 +58,7 @@ static void wait_for_digest_process(uv_work_t *work)
     fork_snapshot_free(q->forked);
 }
 
-static void allocate_digest_buffer(uv_work_t *work);
-static void fork_digest_process(uv_work_t *work, int status);
+static void fork_digest_process(struct digest_query *q);
 
 static void start_next_digest_query(struct api *a)
 {
@@ -67,9 +66,8 @@ static void start_next_digest_query(struct api *a)
 
     a->digest_next = NULL;
     a->digesting = q != NULL;
-    if (q != NULL &&
-        uv_queue_work(a->config.loop, &q->work, allocate_digest_buffer, fork_digest_process) != 0)
-        abort(); /* uv_queue_work() fails only without a function to call. */
+    if (q != NULL)
+        fork_digest_process(q);
 }
 
 static void free_digest_and_start_next(struct digest_query *q)
@@ -130,7 +128,6 @@ static void digest_without_fork(struct digest_query *q, struct replica *replica)
     write_digest(&out, replica);
     memcpy(&q->bytes, out.data, sizeof q->bytes);
     bytes_release(&out);
-    fork_snapshot_free(q->forked);
     reply_with_digest(q);
 }
 
@@ -158,28 +155,18 @@ static void refuse_unauthorized_callers(struct digest_query *q, const struct clu
     }
 }
 
-static void allocate_digest_buffer(uv_work_t *work)
+static void fork_digest_process(struct digest_query *q)
 {
-    struct digest_query *q = work->data;
-
-    q->forked = fork_snapshot_prepare(STATE_BYTES_MAX);
-}
-
-static void fork_digest_process(uv_work_t *work, int status)
-{
-    struct digest_query *q = work->data;
     const struct api *a = q->api;
     struct replica *replica = a->config.replica;
     struct cluster *c = replica_cluster(replica);
 
-    if (status != 0 || a->closing) {
-        fork_snapshot_free(q->forked);
+    if (a->closing) {
         refuse_digest_calls(q, ERROR_NOT_READY, "this node is stopping");
         return;
     }
     refuse_unauthorized_callers(q, c);
     if (q->calls == NULL) {
-        fork_snapshot_free(q->forked);
         free_digest_and_start_next(q);
         return;
     }
@@ -191,9 +178,10 @@ static void fork_digest_process(uv_work_t *work, int status)
     q->index = cluster_index(c);
     q->digest = cluster_digest(c);
     q->objects = cluster_objects_digest(c);
-    if (!fork_snapshot_begin(q->forked, write_digest, replica))
+    q->forked = fork_snapshot_begin(STATE_BYTES_MAX, write_digest, replica);
+    if (q->forked == NULL)
         digest_without_fork(q, replica);
-    else if (uv_queue_work(a->config.loop, work, wait_for_digest_process, on_digest_done) != 0)
+    else if (uv_queue_work(a->config.loop, &q->work, wait_for_digest_process, on_digest_done) != 0)
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 

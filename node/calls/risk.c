@@ -36,7 +36,6 @@ struct waiter {
 struct round {
     uv_work_t work;
     struct risk *risk;
-    bool taken;      /* The cluster state has been copied. */
     uint64_t digest; /* Fingerprint of the copied cluster state. */
     struct forecasts made;
     /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
@@ -133,11 +132,6 @@ static uint64_t thread_time_ms(void)
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-static void allocate_state_copy(uv_work_t *work)
-{
-    state_copy_prepare(&((struct round *)work->data)->state);
-}
-
 static void list_nodes_to_forecast(struct round *round, const struct cluster *c)
 {
     struct forecasts *f = &round->made;
@@ -226,20 +220,13 @@ static void on_forecast_made(uv_work_t *work, int status)
         queue_forecast_work(round, forecast_next_node_failure, on_forecast_made);
 }
 
-static void copy_state_and_start_forecasts(uv_work_t *work, int status)
+static void copy_state_and_start_forecasts(struct round *round)
 {
-    struct round *round = work->data;
     struct api *a = round->risk->api;
     struct cluster *c = replica_cluster(a->config.replica);
 
-    (void)status;
-    if (a->closing) {
-        queue_forecast_work(round, release_forecast_inputs, on_all_forecasts_finished);
-        return;
-    }
     loop_latency_begin_task(a->config.gap, "forking for failover forecasts");
     round->risk->needs_round = false;
-    round->taken = true;
     round->digest = hash_forecast_inputs(a, c);
     round->lacks = standby_predicted_faults(a->config.standby);
     round->made.index = cluster_index(c);
@@ -263,7 +250,7 @@ static void answer_calls_and_schedule_forecasts(struct risk *r)
     if (r->needs_round && r->round == NULL && now_ms >= r->pause_until_ms) {
         r->round = xcalloc(1, sizeof *r->round);
         *r->round = (struct round){.work = {.data = r->round}, .risk = r};
-        queue_forecast_work(r->round, allocate_state_copy, copy_state_and_start_forecasts);
+        copy_state_and_start_forecasts(r->round);
     }
     if (r->needs_round && r->round == NULL)
         next_ms = r->pause_until_ms;
@@ -280,11 +267,11 @@ static void wait_for_forecasts(struct waiter *w, const struct cluster *c, uint64
     uint64_t pause_ms = r->pause_until_ms > now_ms ? r->pause_until_ms - now_ms : 0;
 
     w->index = cluster_index(c);
-    if (r->round != NULL && r->round->taken && digest != 0 && digest == r->round->digest) {
+    if (r->round != NULL && digest != 0 && digest == r->round->digest) {
         w->index = r->round->made.index;
     } else {
         r->needs_round = true;
-        if (r->round != NULL && r->round->taken)
+        if (r->round != NULL)
             pause_ms = (1 + PAUSE_FACTOR) * r->cost_ms;
     }
     w->until_ms = now_ms + WAIT_MS_MAX;

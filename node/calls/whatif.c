@@ -230,13 +230,6 @@ static uint32_t join_commands(struct whatif *w)
     return code;
 }
 
-static void whatif_prepare(uv_work_t *work)
-{
-    struct whatif *w = work->data;
-
-    state_copy_prepare(&w->state);
-}
-
 /* Do nothing, so that the loop has a turn for others. */
 static void whatif_pause(uv_work_t *work)
 {
@@ -345,7 +338,7 @@ static void whatif_read(void *data)
     a->dry_runs++;
     w->inputs = caller_may_learn_of_files(w) ? root_inputs_new() : NULL;
     w->work.data = w;
-    if (uv_queue_work(a->config.loop, &w->work, whatif_prepare, whatif_begin) != 0)
+    if (uv_queue_work(a->config.loop, &w->work, whatif_pause, whatif_begin) != 0)
         abort(); /* Fails only if it is given no function. */
 }
 

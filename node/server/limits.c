@@ -7,6 +7,7 @@
  *   peers with the same source address. */
 #include "node/server/limits.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -14,7 +15,6 @@
 #include "api/calls.h"
 #include "base/error.h"
 #include "base/log/log.h"
-#include "base/os/heap_copy.h"
 #include "net/rpc/gate.h"
 #include "node/replica/replica.h"
 #include "node/server/connection.h"
@@ -173,7 +173,7 @@ static void trim_heap(void *data)
     const struct api *a = data;
 
     loop_latency_begin_task(a->config.gap, "releasing free memory");
-    heap_trim();
+    malloc_trim(0);
 }
 
 void limits_open(struct api *a)

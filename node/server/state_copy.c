@@ -7,11 +7,6 @@
 
 enum { STATE_BYTES_MAX = 1 << 30 };
 
-void state_copy_prepare(struct state_copy *s)
-{
-    s->forked = fork_snapshot_prepare(STATE_BYTES_MAX);
-}
-
 static void write_state(struct bytes *out, void *data)
 {
     struct msgpack_sink m;
@@ -22,10 +17,9 @@ static void write_state(struct bytes *out, void *data)
 
 void state_copy_take_snapshot(struct state_copy *s, struct replica *replica)
 {
-    if (fork_snapshot_begin(s->forked, write_state, replica))
-        return;
-    state_copy_release(s);
-    write_state(&s->bytes, replica);
+    s->forked = fork_snapshot_begin(STATE_BYTES_MAX, write_state, replica);
+    if (s->forked == NULL)
+        write_state(&s->bytes, replica);
 }
 
 const struct value *state_copy_decode(struct state_copy *s, struct arena *a)

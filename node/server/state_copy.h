@@ -1,6 +1,6 @@
 /* A serialized copy of this node's replica, for another thread. A forked process writes it
  * (base/os/fork_snapshot.h), so the loop pays only for the fork. The copy lacks the XML of guests.
- * A zeroed struct is ready for state_copy_prepare(). */
+ * A zeroed struct is ready for state_copy_take_snapshot(). */
 #ifndef HOLDFAST_NODE_SERVER_STATE_COPY_H
 #define HOLDFAST_NODE_SERVER_STATE_COPY_H
 
@@ -14,8 +14,6 @@ struct state_copy {
     struct bytes bytes;           /* The state as serialized on the event loop if fork failed. */
 };
 
-/* Allocate memory for the copy of the cluster state. Slow: do not call it on the event loop. */
-void state_copy_prepare(struct state_copy *s);
 /* Take the copy of the current cluster state. Loop thread. */
 void state_copy_take_snapshot(struct state_copy *s, struct replica *replica);
 /* Wait for the serialized state and decode it for cluster_read(). Call it once, off the event loop.

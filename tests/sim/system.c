@@ -336,19 +336,13 @@ uint32_t get_claimable_node_id(const struct config_peer *p)
 }
 
 /* States are small, and time passes only where the simulation says so. */
-struct fork_snapshot *fork_snapshot_prepare(size_t size_max)
+struct fork_snapshot *fork_snapshot_begin(size_t size_max,
+                                          void (*write)(struct bytes *out, void *data), void *data)
 {
     (void)size_max;
-    return NULL;
-}
-
-bool fork_snapshot_begin(struct fork_snapshot *f, void (*write)(struct bytes *out, void *data),
-                         void *data)
-{
-    (void)f;
     (void)write;
     (void)data;
-    return false;
+    return NULL;
 }
 
 bool fork_snapshot_wait(struct fork_snapshot *f, const uint8_t **ret, size_t *ret_len)

@@ -310,9 +310,9 @@ Test(consensus, many_bytes_cause_a_snapshot_before_many_entries_do)
     world_elect(&w);
     for (unsigned i = 0; i < 16; i++)
         node_commit(n, large);
-    /* The first that is due waits for a segment that is just being closed, and for a thread that
-     * prepares memory. The entries that ask for it again are small and paced, so that a fast disk
-     * lets neither the state nor their number grow. By entries alone it would be due after 8192. */
+    /* The first that is due waits for a segment that is just being closed. The entries that ask
+     * for it again are small and paced, so that a fast disk lets neither the state nor their number
+     * grow. By entries alone it would be due after 8192. */
     while (consensus_snapshots(n->consensus) == 0 && n->commands < 4000) {
         uv_sleep(10);
         node_commit(n, "small");
