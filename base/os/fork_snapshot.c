@@ -4,10 +4,13 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "base/file.h"
 #include "base/memory.h"
 
 /* Memory shared with the child. The child's output follows on a page of its own. */
@@ -16,13 +19,47 @@ struct shared {
     bool done;
 };
 
-enum { HEAD_BYTES = 4096 };
+enum { HEAD_BYTES = 4096, SAMPLE_PAGES = 8 };
 
 struct fork_snapshot {
     pid_t pid;
     struct shared *shared;
     size_t size; /* Size of the mapping. */
 };
+
+static struct fork_cost last_cost;
+
+/* Write to each page of `sample`, and return the time of the quickest write. A busy machine can
+ * only slow a write down, so its load does not enter the result. */
+static uint64_t time_writes_ns(volatile uint8_t *sample, size_t page_bytes)
+{
+    uint64_t least_ns = UINT64_MAX;
+
+    /* The first and the last page may have other blocks, to which the process has written. */
+    for (size_t page = 1; page <= SAMPLE_PAGES; page++) {
+        uint64_t began_ns = clock_boot_ns();
+
+        sample[page * page_bytes] = 1;
+        uint64_t took_ns = clock_boot_ns() - began_ns;
+        least_ns = MIN(least_ns, took_ns);
+    }
+    return least_ns;
+}
+
+static void record_cost(uint64_t fault_ns, size_t page_bytes)
+{
+    char kib[64];
+
+    if (!file_find_line("/proc/self/status", "RssAnon:", kib, sizeof kib))
+        return;
+    last_cost.bytes = strtoull(kib, NULL, 10) * 1024;
+    last_cost.stall_ms = last_cost.bytes / page_bytes * fault_ns / 1000000;
+}
+
+struct fork_cost fork_snapshot_last_cost(void)
+{
+    return last_cost;
+}
 
 static void write_snapshot_in_child(const struct fork_snapshot *f,
                                     void (*write)(struct bytes *out, void *data), void *data)
@@ -45,7 +82,7 @@ static void write_snapshot_in_child(const struct fork_snapshot *f,
 struct fork_snapshot *fork_snapshot_begin(size_t size_max,
                                           void (*write)(struct bytes *out, void *data), void *data)
 {
-    size_t size = HEAD_BYTES + size_max;
+    size_t size = HEAD_BYTES + size_max, page_bytes = (size_t)sysconf(_SC_PAGESIZE);
     sigset_t all, before;
     /* Pages take up memory only when they are written to. */
     struct shared *shared =
@@ -55,6 +92,8 @@ struct fork_snapshot *fork_snapshot_begin(size_t size_max,
         return NULL;
     struct fork_snapshot *f = xcalloc(1, sizeof *f);
     *f = (struct fork_snapshot){.shared = shared, .size = size};
+    uint8_t *sample = xmalloc((SAMPLE_PAGES + 2) * page_bytes);
+    time_writes_ns(sample, page_bytes); /* The pages must exist, so that the child shares them. */
     /* Block all signals: the child would run the parent's handlers as well. */
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
@@ -62,6 +101,9 @@ struct fork_snapshot *fork_snapshot_begin(size_t size_max,
     if (f->pid == 0)
         write_snapshot_in_child(f, write, data);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
+    if (f->pid > 0)
+        record_cost(time_writes_ns(sample, page_bytes), page_bytes);
+    free(sample);
     if (f->pid < 0) {
         fork_snapshot_free(f);
         return NULL;

@@ -30,4 +30,15 @@ void fork_snapshot_cancel(struct fork_snapshot *f);
  * fine. */
 void fork_snapshot_free(struct fork_snapshot *f);
 
+/* What a fork can cost the parent. The fork itself is quick. But afterwards, the first write to
+ * each page is a fault, which takes 2 us on one virtual machine and 24 us on another. */
+struct fork_cost {
+    uint64_t bytes;    /* The private memory of the process. */
+    uint64_t stall_ms; /* The time that a fault in each of its pages would take. */
+};
+
+/* Get the cost that the last fork of this process has measured; zeros before the first. Call this
+ * in the thread that forks. */
+struct fork_cost fork_snapshot_last_cost(void);
+
 #endif

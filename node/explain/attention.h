@@ -6,6 +6,7 @@
 #ifndef HOLDFAST_NODE_EXPLAIN_ATTENTION_H
 #define HOLDFAST_NODE_EXPLAIN_ATTENTION_H
 
+#include "base/os/fork_snapshot.h"
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 #include "node/views/pair.h"
@@ -77,6 +78,7 @@ struct member_facts {
     const char *trouble, *exposed; /* Problems that the member self-reports: self_report.h. */
     const char *misses;            /* The first node that is up and that the member cannot reach. */
     const char *aio;               /* The warning that fs.aio-max-nr is nearly used up. */
+    struct fork_cost fork_cost;    /* Zeros, unless the member is this node. */
     uint64_t certificate_until_ms; /* Expiry of the member's certificate; 0: none, or unknown. */
     const char *version;           /* The member's Holdfast version. */
     uint32_t clock_against;        /* The node from whose clock the member's differs; 0: none. */

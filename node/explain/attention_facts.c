@@ -48,6 +48,8 @@ static struct member_facts gather_facts_about_node(const struct view *v, uint32_
     }
     if (id == v->self && v->aio_room != NULL)
         m.aio = aio_limit_get_warning(v->aio_room);
+    if (id == v->self)
+        m.fork_cost = fork_snapshot_last_cost();
     if (n != NULL) {
         m.clock_against = standby_get_node_clock(v->standby, id).against;
         m.clock_apart_ms = standby_get_node_clock(v->standby, id).apart_ms;

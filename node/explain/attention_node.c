@@ -1,4 +1,6 @@
 /* Health warnings for the nodes. */
+#include <inttypes.h>
+
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
 #include "node/explain/attention_private.h"
@@ -335,6 +337,27 @@ static void check_node_health(const struct finder *f, const struct member_facts 
         add_node_warning(f, ATTENTION_NODE_AIO, m, arena_printf(f->a, ": %s", m->aio));
 }
 
+/* The heaviest work, a failover of all groups, writes to at most half of the daemon's pages. So a
+ * lease that outlasts a fault in every page leaves enough time for its renewal. */
+static void check_lease_outlasts_fork(const struct finder *f, const struct member_facts *m,
+                                      const struct node *n)
+{
+    if (n->life.lease_ms == 0 || m->fork_cost.stall_ms <= n->life.lease_ms)
+        return;
+    const char *rest = arena_printf(
+        f->a,
+        " could lose its lease of %s after a snapshot: page faults in the daemon's %" PRIu64
+        " MiB could then stall it for up to %s",
+        text_duration(f->a, n->life.lease_ms), m->fork_cost.bytes >> 20,
+        text_duration(f->a, m->fork_cost.stall_ms));
+
+    add_node_warning(f, ATTENTION_LEASE_SHORT, m, rest)->advice =
+        arena_printf(f->a,
+                     "on all nodes, set [timing] lease_ms to at least %" PRIu64
+                     ", and remove any direct_lease_ms (docs/how-to/change-the-lease.md)",
+                     (m->fork_cost.stall_ms / 1000 + 1) * 1000);
+}
+
 static const char *describe_groups_left_by_drain(const struct finder *f, const struct node *n)
 {
     const struct cluster *c = f->facts->cluster;
@@ -495,6 +518,7 @@ void attention_check_nodes(const struct finder *f)
         if (n == NULL)
             continue;
         check_node_health(f, m, n);
+        check_lease_outlasts_fork(f, m, n);
         check_pause_and_drain(f, m, n);
         attention_check_drain(f, n);
         check_quarantine(f, m, n);

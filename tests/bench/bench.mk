@@ -37,6 +37,14 @@ bench-sizes:
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_STATE_MB=256 $(PYTEST) \
 	    -k fits_into tests/system/cluster/test_large_state.py
 
+# `make bench-snapshots`: three nodes take snapshots of the largest state, and keep default leases.
+.PHONY: bench-snapshots
+bench-snapshots:
+	@scripts/deps --check --test
+	@+$(SUBMAKE) MODE=release build
+	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_STATE_MB=256 $(PYTEST) -s \
+	    -k the_largest_state tests/system/cluster/test_large_state.py
+
 # `make bench-processes`: a thousand processes on one node, their start and idle cost, checked.
 .PHONY: bench-processes
 bench-processes:

@@ -25,6 +25,7 @@
 #include "node/host/data_dir.h"
 #include "node/host/divergence_retry.h"
 #include "node/host/loop_latency.h"
+#include "node/host/loop_priority.h"
 #include "node/host/machine_id.h"
 #include "node/host/notify.h"
 #include "node/host/peers_file.h"
@@ -362,6 +363,13 @@ void fork_snapshot_free(struct fork_snapshot *f)
 {
     (void)f;
 }
+
+struct fork_cost fork_snapshot_last_cost(void)
+{
+    return (struct fork_cost){0};
+}
+
+void loop_priority_raise(void) {}
 
 /* Nothing here asks the kernel to write. */
 void aio_start_submit_thread(void) {}

@@ -3,6 +3,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/memory.h"
 
@@ -50,6 +51,25 @@ Test(fork_snapshot, child_writes_what_was_there_while_the_parent_changes_it)
     for (size_t i = 0; i < len; i++)
         if (written[i] != i / BLOCK_BYTES % 251)
             cr_assert_fail("byte %zu is %d", i, written[i]);
+    fork_snapshot_free(f);
+    free_blocks(blocks);
+}
+
+Test(fork_snapshot, a_fork_measures_what_it_can_cost)
+{
+    char **blocks = make_blocks();
+    const uint8_t *written;
+    size_t len;
+
+    cr_assert_eq(fork_snapshot_last_cost().bytes, 0);
+    struct fork_snapshot *f =
+        fork_snapshot_begin((size_t)BLOCKS * BLOCK_BYTES, write_blocks, blocks);
+    cr_assert_geq(fork_snapshot_last_cost().bytes, (size_t)BLOCKS * BLOCK_BYTES);
+    /* No machine takes a fault for each of 5,000 pages in 1 ms. Writes without faults are quicker.
+     */
+    if (sysconf(_SC_PAGESIZE) == 4096)
+        cr_assert_geq(fork_snapshot_last_cost().stall_ms, 1);
+    cr_assert(fork_snapshot_wait(f, &written, &len));
     fork_snapshot_free(f);
     free_blocks(blocks);
 }

@@ -183,6 +183,17 @@ Test(attention, a_node_is_to_come_back_empty)
     cr_expect_null(care_find(&t, "node-down:3"));
 }
 
+Test(attention, a_lease_must_outlast_the_page_faults_after_a_fork)
+{
+    care_node(&t, A)->life.lease_ms = 400;
+    t.members[0].fork_cost = (struct fork_cost){.bytes = 200 << 20, .stall_ms = 400};
+    care_expect_keys(&t, "");
+    t.members[0].fork_cost.stall_ms = 1200;
+    expect_advice("lease-short:1", "200 MiB could then stall it for up to 1.2 s", "at least 2000");
+    care_node(&t, A)->life.lease_ms = 2000;
+    care_expect_keys(&t, "");
+}
+
 Test(attention, a_node_says_its_trouble_better_than_the_state)
 {
     care_node(&t, B)->disk_low = true;
