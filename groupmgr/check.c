@@ -31,6 +31,7 @@
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/type_index.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/registry_store.h"
 #include "groupmgr/state/settings/type_descriptions.h"
@@ -594,6 +595,8 @@ const char *verify_cluster_and_caches(const struct cluster *c)
         fault = verify_announced_group_states(c);
     if (fault == NULL)
         fault = verify_lost_dependent_flags(c);
+    if (fault == NULL)
+        fault = verify_type_index(c);
     return fault;
 }
 

@@ -24,6 +24,8 @@ struct claim {
 
 /* Get the property that names the disk, address, VM or unit of a resource of `type`; or NULL. */
 const char *claim_property(const char *type);
+/* Get the type at `position` among those whose resources claim a `kind`; NULL is the end. */
+const char *claim_type_at(enum claim_kind kind, unsigned position);
 bool type_is_storage(const char *type);
 bool type_is_virtual_machine(const char *type);
 /* Return whether two resource types are equal, or use the same kind of object, such as disks. */

@@ -4,6 +4,7 @@
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/fence_device.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/outcome_store.h"
@@ -154,6 +155,18 @@ const struct group *cluster_next_group(const struct cluster *c, const struct gro
 
     INVARIANT(after == NULL || group_record(after)->cluster == c);
     return PUBLIC(g, group);
+}
+
+const struct group *node_group_at(const struct node *n, unsigned position)
+{
+    if (n == NULL || position >= node_record(n)->group_count)
+        return NULL;
+    return &node_record(n)->groups[position]->group;
+}
+
+const struct group *cluster_first_member(const struct cluster *c)
+{
+    return PUBLIC(c->first_member, group);
 }
 
 bool cluster_in_maintenance(const struct cluster *c)

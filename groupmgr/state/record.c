@@ -24,6 +24,7 @@
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/resources/state_path_list.h"
+#include "groupmgr/state/resources/type_index.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/common_property.h"
@@ -445,7 +446,7 @@ void group_remove(struct cluster *c, struct group_record *g)
 /* -------------------------------------------------------------- resources */
 
 struct resource_record *resource_insert(struct cluster *c, uint64_t id, const char *name,
-                                        struct group_record *g)
+                                        const char *type, struct group_record *g)
 {
     struct resource_record *r = xcalloc(1, sizeof *r);
     struct group *group = &g->group;
@@ -455,7 +456,7 @@ struct resource_record *resource_insert(struct cluster *c, uint64_t id, const ch
     INVARIANT(find_resource(c, id) == NULL && find_resource_called(c, name) == NULL);
     r->resource.id = id;
     r->resource.name = xstrdup(name);
-    r->resource.type = xstrdup("");
+    r->resource.type = xstrdup(type);
     r->resource.group = group;
     r->resource.state = RESOURCE_OFFLINE;
     r->resource.persistent = -1;
@@ -472,6 +473,7 @@ struct resource_record *resource_insert(struct cluster *c, uint64_t id, const ch
     group->resources[group->resource_count++] = &r->resource;
     HASH_ADD(by_id, c->resources_by_id, resource.id, sizeof r->resource.id, r);
     HASH_ADD_KEYPTR(by_name, c->resources_by_name, r->folded_name, strlen(r->folded_name), r);
+    type_index_add(c, &r->resource);
     c->resource_count++;
     expect_events(c);
     digest_touch(c, &r->tracked);
@@ -585,6 +587,7 @@ void resource_remove(struct cluster *c, struct resource_record *r)
     move_lists_invalidate_group(c, group_record(g));
     HASH_DELETE(by_id, c->resources_by_id, r);
     HASH_DELETE(by_name, c->resources_by_name, r);
+    type_index_remove(c, &r->resource);
     c->resource_count--;
     while (g->resources[at] != &r->resource)
         at++;
@@ -602,6 +605,7 @@ void records_release(struct cluster *c)
 
     HASH_CLEAR(by_id, c->resources_by_id);
     HASH_CLEAR(by_name, c->resources_by_name);
+    type_index_release(c);
     HASH_CLEAR(by_id, c->groups_by_id);
     HASH_CLEAR(by_name, c->groups_by_name);
     HASH_CLEAR(by_client, c->sessions_by_client);

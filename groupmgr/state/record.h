@@ -327,6 +327,7 @@ struct cluster {
     struct group_record *noted; /* Groups that have changed: agenda.h. */
     uint64_t node_changes, node_changes_seen; /* Changes of nodes, and those seen by agendas. */
     struct resource_record *resources_by_id, *resources_by_name;
+    struct type_list *resources_by_type; /* type_index.h */
     unsigned resource_count;
     unsigned linked_guest_count;      /* Resources whose `guest_use` has links. */
     struct resource_record *refusing; /* Resources with refusals, in no order. */
@@ -422,7 +423,7 @@ struct node_record *node_insert(struct cluster *c, uint32_t id, const char *name
 struct group_record *group_insert(struct cluster *c, uint64_t id, const char *name,
                                   struct node_record *owner);
 struct resource_record *resource_insert(struct cluster *c, uint64_t id, const char *name,
-                                        struct group_record *g);
+                                        const char *type, struct group_record *g);
 void node_rename(struct cluster *c, struct node_record *n, const char *name);
 /* No other group or resource may have `name`. */
 void group_rename(struct cluster *c, struct group_record *g, const char *name);

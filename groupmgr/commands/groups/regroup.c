@@ -15,6 +15,7 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/type_index.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 
@@ -170,7 +171,9 @@ static void member_move(struct cluster *c, struct resource_record *r, struct gro
 
     group_settings_changed(c, group_record(r->resource.group));
     list_leave(r->resource.group, &r->resource);
+    type_index_remove(c, &r->resource);
     r->resource.group = &to->group;
+    type_index_add(c, &r->resource);
     list_enter(&to->group, &r->resource);
     disk_assign_group_tag(c, r);
     /* Keep the resource wanted as before: a running one must not lose its recovery because the

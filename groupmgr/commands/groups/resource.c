@@ -62,9 +62,8 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
 
     if (code != 0)
         return code;
-    r = resource_insert(c, c->index, cmd->name, find_group_by_name(c, cmd->settings.group));
-    free(r->resource.type);
-    r->resource.type = xstrdup(cmd->settings.type);
+    r = resource_insert(c, c->index, cmd->name, cmd->settings.type,
+                        find_group_by_name(c, cmd->settings.group));
     type_description_ref(c, r->resource.type);
     description_store(c, r->resource.type, cmd->settings.described.data,
                       cmd->settings.described.len);

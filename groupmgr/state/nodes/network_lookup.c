@@ -5,6 +5,7 @@
 #include "base/guid.h"
 #include "groupmgr/alternatives.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
@@ -210,12 +211,15 @@ bool address_waits_for_link(const struct resource *r)
 bool interface_may_carry_floating_ip(const struct cluster *c, const struct net_interface *i)
 {
     const struct node *n = cluster_node(c, i->node);
+    const struct resource_span addresses = cluster_resources_of_type(c, ADDRESS_TYPE);
 
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned k = 0; k < g->resource_count; k++)
-            if ((g->persistent_online || g->state != GROUP_OFFLINE) &&
-                resource_interface(g->resources[k], n) == i)
-                return true;
+    for (unsigned k = 0; k < addresses.count; k++) {
+        const struct group *g = addresses.items[k]->group;
+
+        if ((g->persistent_online || g->state != GROUP_OFFLINE) &&
+            resource_interface(addresses.items[k], n) == i)
+            return true;
+    }
     return false;
 }
 

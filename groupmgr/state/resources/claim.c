@@ -37,6 +37,14 @@ const char *claim_property(const char *type)
     return n != NULL ? n->property : NULL;
 }
 
+const char *claim_type_at(enum claim_kind kind, unsigned position)
+{
+    for (size_t i = 0; i < COUNT(claim_sources); i++)
+        if (claim_sources[i].kind == kind && position-- == 0)
+            return claim_sources[i].type;
+    return NULL;
+}
+
 bool type_is_storage(const char *type)
 {
     const struct claim_source *n = claim_source_of_type(type);

@@ -6,6 +6,7 @@
 #include "base/digest.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/type_index.h"
 
 /* ---------------------------------------------------------------- reading */
 
@@ -43,18 +44,12 @@ bool resource_is_released_guest(const struct resource *r)
 const struct resource *cluster_next_held_guest(const struct cluster *c,
                                                const struct resource *after)
 {
-    const struct group_record *g = after != NULL ? group_record(after->group) : c->groups;
-    uint64_t last_id = after != NULL ? after->id : 0;
+    const struct resource_span guests =
+        after != NULL ? type_index_after(c, after) : cluster_resources_of_type(c, GUEST_TYPE);
 
-    /* The members of sets, which have no guests, are the end of the list. */
-    for (; g != NULL && g != c->first_member; g = g->next, last_id = 0) {
-        for (unsigned i = 0; i < g->group.resource_count; i++) {
-            const struct resource *r = g->group.resources[i];
-
-            if (r->id > last_id && resource_held_guest(r) != NULL)
-                return r;
-        }
-    }
+    for (unsigned i = 0; i < guests.count; i++)
+        if (resource_held_guest(guests.items[i]) != NULL)
+            return guests.items[i];
     return NULL;
 }
 

@@ -145,13 +145,12 @@ void create_clone_instance(struct cluster *c, struct group_record *member,
     INVARIANT(original == member->group.set->resources[member->group.resource_count]);
 
     uint64_t id = COPY_ID_MIN + c->copy_ids++;
-    struct resource_record *r = resource_insert(
-        c, id, format_clone_instance_name(original->name, member->owner, id).text, member);
+    struct resource_record *r =
+        resource_insert(c, id, format_clone_instance_name(original->name, member->owner, id).text,
+                        original->type, member);
     struct resource *copy = &r->resource;
 
     copy->original = original;
-    free(copy->type);
-    copy->type = xstrdup(original->type);
     type_description_ref(c, copy->type);
     copy->since_ms = c->now_ms;
     copy->why = make_change_reason(c, CAUSE_CREATED);

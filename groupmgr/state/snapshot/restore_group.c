@@ -335,7 +335,7 @@ bool resource_read(struct cluster *c, const struct value *v)
     struct field_reader r;
     struct resource_record *record;
     struct group_record *g;
-    const char *name;
+    const char *name, *type;
     uint64_t id;
     uint32_t provider_count;
 
@@ -348,11 +348,12 @@ bool resource_read(struct cluster *c, const struct value *v)
         return false;
     if (g->group.resource_count > 0 && g->group.resources[g->group.resource_count - 1]->id >= id)
         return false;
-    record = resource_insert(c, id, name, g);
-    if (!link_copy_to_original(record) ||
-        !replace_string_field(&record->resource.type, read_str(&r, "type")) ||
-        !resource_read_life(&r, record) || !properties_read(c, &r, record) ||
-        !in_force_read(&r, &record->resource))
+    type = read_str(&r, "type");
+    if (type == NULL)
+        return false;
+    record = resource_insert(c, id, name, type, g);
+    if (!link_copy_to_original(record) || !resource_read_life(&r, record) ||
+        !properties_read(c, &r, record) || !in_force_read(&r, &record->resource))
         return false;
     policy_read(c, &r, record);
     owners_read(c, &r, record);
