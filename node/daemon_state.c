@@ -277,7 +277,7 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     probes_on_state_change(d->probes);
     boot_stops_on_state_change(d->boot_stops);
     guest_gate_on_state_change(d->guest_gate);
-    sync_schedule_on_state_change(d->guest_syncs);
+    sync_schedule_on_command(d->guest_syncs, cmd);
     move_checker_on_state_change(d->move_checker);
     executor_on_command(d->executor);
     tcp_resets_on_applied_command(d->resets);

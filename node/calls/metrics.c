@@ -6,6 +6,7 @@
 #include "base/histogram.h"
 #include "base/version.h"
 #include "consensus/consensus.h"
+#include "groupmgr/sets.h"
 #include "node/calls/handlers.h"
 #include "node/calls/list.h"
 #include "node/config/config.h"
@@ -221,7 +222,9 @@ static void write_group(const struct api *a, const struct view *v, const struct 
 static void write_group_page(const struct api *a, const struct view *v, uint64_t after,
                              struct sink *s)
 {
-    const struct group *g = cluster_next_group(v->cluster, NULL);
+    const struct group *last = cluster_group(v->cluster, after); /* It may have been deleted. */
+    const struct group *g =
+        cluster_next_group(v->cluster, last != NULL && !group_is_set(last) ? last : NULL);
 
     while (g != NULL && g->id <= after)
         g = cluster_next_group(v->cluster, g);

@@ -10,6 +10,7 @@
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/group_dependencies.h"
 #include "groupmgr/management.h"
+#include "groupmgr/state/indexes.h"
 #include "node/commands/build.h"
 #include "node/explain/settings_warnings.h"
 #include "node/membership/absent_member.h"
@@ -508,8 +509,8 @@ static void warn_of_last_standby(struct building *b)
 {
     const struct cluster *c = replica_cluster(b->api->config.replica);
 
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; g->set != NULL && i < g->resource_count; i++) {
+    for (const struct group *g = cluster_first_member(c); g != NULL; g = cluster_next_group(c, g))
+        for (unsigned i = 0; i < g->resource_count; i++) {
             const struct resource *r = g->resources[i];
             const char *name = b->cmd.kind == COMMAND_NODE_PAUSE ? cluster_node(c, g->owner)->name
                                : b->cmd.kind == COMMAND_GROUP_OFFLINE ? g->name

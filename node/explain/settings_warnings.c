@@ -13,6 +13,7 @@
 #include "groupmgr/held_guest.h"
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/state/indexes.h"
 #include "node/executor/stop_timeouts.h"
 #include "node/explain/startable.h"
 #include "resources/schema/types.h"
@@ -55,6 +56,24 @@ static bool link_local_address_is_on_other_link(const struct cluster *c, const s
            own[0] != '\0' && theirs[0] != '\0' && strcmp(own, theirs) != 0;
 }
 
+/* Find the first resource of `type` outside the group `own` that names the object of `claim`. */
+static const struct resource *find_other_user(const struct cluster *c, const struct command *cmd,
+                                              const struct claim *claim, const char *type,
+                                              const struct group *own)
+{
+    const struct resource_span all = cluster_resources_of_type(c, type);
+
+    for (unsigned i = 0; i < all.count; i++) {
+        const struct resource *r = all.items[i];
+
+        if (r->group != own && (own == NULL || r->group->set != own) &&
+            resource_uses_same_object(r, claim) &&
+            !link_local_address_is_on_other_link(c, cmd, claim, r))
+            return r;
+    }
+    return NULL;
+}
+
 /* Warn if a resource outside the group `own` names the same disk, IP, VM or systemd unit. The two
  * groups may be on two nodes, and a node detects only conflicts on itself. This is only a warning:
  * each group may be bound to a node with its own disk or unit. */
@@ -65,15 +84,13 @@ static const char *warn_of_object_used_by_other_group(const struct cluster *c,
     const char *property = claim_property(type);
     const struct claim claim = get_exclusive_object_from_property(
         type, property != NULL ? find_command_property(cmd, property) : NULL);
-    const struct group *g = NULL;
+    const struct resource *r = NULL;
+    const char *other_type;
 
-    while (claim.len > 0 && (g = cluster_next_group(c, g)) != NULL)
-        for (unsigned i = 0; g != own && (own == NULL || g->set != own) && i < g->resource_count;
-             i++)
-            if (resource_uses_same_object(g->resources[i], &claim) &&
-                !link_local_address_is_on_other_link(c, cmd, &claim, g->resources[i]))
-                return format_duplicate_claim_warning(a, &claim, g->resources[i]->name, g->name);
-    return NULL;
+    for (unsigned i = 0;
+         claim.len > 0 && r == NULL && (other_type = claim_type_at(claim.kind, i)) != NULL; i++)
+        r = find_other_user(c, cmd, &claim, other_type, own);
+    return r != NULL ? format_duplicate_claim_warning(a, &claim, r->name, r->group->name) : NULL;
 }
 
 /* Warn of invalid settings that the resource already had; startable.h refuses new ones. Required

@@ -149,13 +149,17 @@ static void start_task(struct scheduled_guest *g)
     s->running += g->has_task;
 }
 
+static void start_task_if_urgent(struct scheduled_guest *g)
+{
+    update_role(g);
+    if (g->is_urgent && !g->has_task && g->schedule->running < RUNNING_MAX)
+        start_task(g);
+}
+
 static void start_urgent_tasks(struct sync_schedule *s)
 {
-    for (struct scheduled_guest *g = s->guests; g != NULL; g = g->hh.next) {
-        update_role(g);
-        if (g->is_urgent && !g->has_task && s->running < RUNNING_MAX)
-            start_task(g);
-    }
+    for (struct scheduled_guest *g = s->guests; g != NULL; g = g->hh.next)
+        start_task_if_urgent(g);
 }
 
 /* Get when the guest's next routine task is due; UINT64_MAX: never. */
@@ -250,10 +254,37 @@ static void on_tick(uv_timer_t *timer)
     start_routine_task(s);
 }
 
-void sync_schedule_on_state_change(struct sync_schedule *s)
+static void follow_resource(struct sync_schedule *s, uint64_t id)
 {
-    if (s != NULL && !s->is_closing && replica_is_live(s->config.replica))
-        start_urgent_tasks(s);
+    struct scheduled_guest *g;
+
+    HASH_FIND(hh, s->guests, &id, sizeof id, g);
+    if (g != NULL)
+        start_task_if_urgent(g);
+}
+
+/* Look only at the guests that the command concerns. The next tick looks at all. */
+void sync_schedule_on_command(struct sync_schedule *s, const struct command *cmd)
+{
+    if (s == NULL || s->is_closing || s->guests == NULL || !replica_is_live(s->config.replica))
+        return;
+    const struct cluster *c = get_cluster(s);
+
+    if (cmd->kind == COMMAND_GUEST_CLAIM || cmd->kind == COMMAND_GUEST_HAND_IN)
+        follow_resource(s, cmd->guest.resource); /* These may make no event. */
+    for (unsigned i = 0; i < cluster_change_count(c); i++) {
+        const struct event *e = cluster_change(c, i);
+        const struct group *g = e->object == OBJECT_GROUP ? cluster_group(c, e->id) : NULL;
+
+        if (e->object == OBJECT_CLUSTER || e->object == OBJECT_NODE) {
+            start_urgent_tasks(s);
+            return;
+        }
+        if (e->object == OBJECT_RESOURCE)
+            follow_resource(s, e->id);
+        for (unsigned k = 0; g != NULL && k < g->resource_count; k++)
+            follow_resource(s, g->resources[k]->id);
+    }
 }
 
 struct sync_schedule *sync_schedule_open(const struct standby_config *config,

@@ -11,6 +11,7 @@
 
 #include "node/guests/tasks.h"
 
+struct command;
 struct sync_schedule;
 
 /* `config` is copied. `standby` and `tasks` are borrowed until sync_schedule_close(). */
@@ -18,7 +19,7 @@ struct sync_schedule *sync_schedule_open(const struct standby_config *config,
                                          struct standby *standby, struct guest_tasks *tasks);
 void sync_schedule_close(struct sync_schedule *s);
 void sync_schedule_free(struct sync_schedule *s); /* Call after the event loop has exited. */
-/* Call this after the state has changed. `s` may be NULL. */
-void sync_schedule_on_state_change(struct sync_schedule *s);
+/* Call this after `cmd` has been applied. `s` may be NULL. */
+void sync_schedule_on_command(struct sync_schedule *s, const struct command *cmd);
 
 #endif

@@ -11,6 +11,8 @@
 #include "base/memory.h"
 #include "base/os/memory_left.h"
 #include "groupmgr/attributes.h"
+#include "groupmgr/held_guest.h"
+#include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/resources/guest_use.h"
@@ -145,18 +147,17 @@ static bool link_is_listed(const struct host_report *r, const char *name)
 static void list_links(struct host_report *r)
 {
     const struct cluster *c = state_of(r);
+    const struct resource_span guests = cluster_resources_of_type(c, GUEST_TYPE);
     struct guest_link link;
 
     if (r->listed_index == cluster_index(c))
         return;
     r->listed_index = cluster_index(c);
     r->link_count = 0;
-    for (const struct group *g = NULL;
-         cluster_has_guest_links(c) && (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count; i++)
-            for (size_t at = 0; guest_next_link(g->resources[i], &at, &link);)
-                if (r->link_count < LINKS_MAX && !link_is_listed(r, link.name))
-                    r->links[r->link_count++] = link;
+    for (unsigned i = 0; i < guests.count; i++)
+        for (size_t at = 0; guest_next_link(guests.items[i], &at, &link);)
+            if (r->link_count < LINKS_MAX && !link_is_listed(r, link.name))
+                r->links[r->link_count++] = link;
 }
 
 /* Returns whether a write has begun. */

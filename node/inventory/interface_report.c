@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/network.h"
 #include "node/inventory/adapters.h"
 #include "node/inventory/neighbour_watch.h"
@@ -57,11 +58,15 @@ static void on_interfaces_reported(uint32_t code, const struct reply *reply, voi
 static bool has_online_address(const struct cluster *c, const struct node *self,
                                const struct net_interface *own)
 {
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; g->owner == self->id && i < g->resource_count; i++)
-            if (g->resources[i]->state == RESOURCE_ONLINE &&
-                resource_interface(g->resources[i], self) == own)
-                return true;
+    const struct resource_span addresses = cluster_resources_of_type(c, ADDRESS_TYPE);
+
+    for (unsigned i = 0; i < addresses.count; i++) {
+        const struct resource *r = addresses.items[i];
+
+        if (r->group->owner == self->id && r->state == RESOURCE_ONLINE &&
+            resource_interface(r, self) == own)
+            return true;
+    }
     return false;
 }
 

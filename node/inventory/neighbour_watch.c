@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/memory.h"
 #include "groupmgr/alternatives.h"
+#include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/network.h"
 #include "net/housekeeping.h"
 #include "node/inventory/neighbour_probe.h"
@@ -129,13 +130,16 @@ static bool floating_ip_lacks_local_interface(const struct neighbour_watch *h,
  * vanished, or its DHCP address expired; with quorum, the cluster then forgets the interface. */
 static bool any_floating_ip_lacks_interface(const struct neighbour_watch *h)
 {
-    const struct cluster *c = replica_cluster(h->config.replica);
+    const struct resource_span addresses =
+        cluster_resources_of_type(replica_cluster(h->config.replica), ADDRESS_TYPE);
 
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count; i++)
-            if ((g->persistent_online || g->state != GROUP_OFFLINE) &&
-                floating_ip_lacks_local_interface(h, g->resources[i]))
-                return true;
+    for (unsigned i = 0; i < addresses.count; i++) {
+        const struct group *g = addresses.items[i]->group;
+
+        if ((g->persistent_online || g->state != GROUP_OFFLINE) &&
+            floating_ip_lacks_local_interface(h, addresses.items[i]))
+            return true;
+    }
     return false;
 }
 

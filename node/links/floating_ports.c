@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "groupmgr/alternatives.h"
+#include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/network.h"
 #include "resources/types/address/given_routes.h"
 
@@ -125,13 +126,16 @@ static void add_port_of_address(const struct cluster *c, const struct node *self
 void floating_ports_find(const struct cluster *c, const struct node *self,
                          struct floating_ports *ret)
 {
+    const struct resource_span addresses = cluster_resources_of_type(c, ADDRESS_TYPE);
+
     ret->count = 0;
     if (cluster_level(c) < QUICK_LINK_LEVEL || self->witness)
         return;
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count; i++)
-            if (strcmp(g->resources[i]->type, ADDRESS_TYPE) == 0 &&
-                (g->persistent_online || g->state != GROUP_OFFLINE) &&
-                !resource_is_unused_on(g->resources[i], self))
-                add_port_of_address(c, self, g->resources[i], ret);
+    for (unsigned i = 0; i < addresses.count; i++) {
+        const struct resource *r = addresses.items[i];
+
+        if ((r->group->persistent_online || r->group->state != GROUP_OFFLINE) &&
+            !resource_is_unused_on(r, self))
+            add_port_of_address(c, self, r, ret);
+    }
 }

@@ -2,7 +2,9 @@
 #include <sys/param.h>
 
 #include "base/memory.h"
+#include "groupmgr/group_dependencies.h"
 #include "groupmgr/next_stop.h"
+#include "groupmgr/state/indexes.h"
 #include "node/executor/executor.h"
 #include "node/replica/replica.h"
 #include "node/resets/private.h"
@@ -32,8 +34,6 @@ static const struct property *get_effective_property(const struct resource *r, c
 
 static bool get_ip_if_resets_enabled(const struct resource *r, struct in6_addr *ret)
 {
-    if (strcmp(r->type, ADDRESS_TYPE) != 0)
-        return false;
     const struct property *text = get_effective_property(r, "Address");
     const struct property *on = get_effective_property(r, "ResetConnections");
     struct ip_address address;
@@ -81,15 +81,15 @@ static void sync_floating_ip(struct resets *s, const struct resource *r)
 static bool sync_floating_ips_with_state(struct resets *s)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
+    const struct resource_span addresses = cluster_resources_of_type(c, ADDRESS_TYPE);
     struct floating_ip *ip, *next;
 
     if (!replica_is_live(s->config.replica) || cluster_level(c) < RESETS_LEVEL)
         return false;
     for (ip = s->ips; ip != NULL; ip = ip->hh.next)
         ip->is_defined = ip->awaits_dependents = false;
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count; i++)
-            sync_floating_ip(s, g->resources[i]);
+    for (unsigned i = 0; i < addresses.count; i++)
+        sync_floating_ip(s, addresses.items[i]);
     for (ip = s->ips; ip != NULL; ip = next) {
         next = ip->hh.next;
         if (ip->is_defined)
@@ -203,18 +203,44 @@ void resets_sample_connections_soon(struct resets *s)
         uv_timer_start(&s->timer, on_connection_scan_timer, 0, 0);
 }
 
-void tcp_resets_on_applied_command(struct resets *s)
+/* Return whether a floating IP may be waiting for a stop in `g`. A group that depends on others
+ * counts without a search through them. */
+static bool may_depend_on_floating_ip(const struct resets *s, const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (floating_ip_find(s, g->resources[i]->id) != NULL)
+            return true;
+    return group_next_provider(&(struct group_walk){.from = g}) != NULL;
+}
+
+static bool last_command_concerns_floating_ip(const struct resets *s)
 {
     const struct cluster *c = replica_cluster(s->config.replica);
+    const struct group *unconcerned = NULL;
 
-    for (unsigned i = 0; s->ips != NULL && i < cluster_change_count(c); i++) {
+    for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
-        bool is_resource = e->object == OBJECT_RESOURCE;
 
-        if (is_resource && (floating_ip_find(s, e->id) != NULL ||
-                            (e->node == s->config.self && e->to == RESOURCE_OFFLINE_PENDING)))
-            resets_sample_connections_soon(s);
+        if (e->object != OBJECT_RESOURCE)
+            continue;
+        if (floating_ip_find(s, e->id) != NULL)
+            return true;
+        bool stops_here = e->node == s->config.self && e->to == RESOURCE_OFFLINE_PENDING;
+        const struct resource *r = stops_here ? cluster_resource(c, e->id) : NULL;
+
+        if (r == NULL || r->group == unconcerned)
+            continue;
+        if (may_depend_on_floating_ip(s, r->group))
+            return true;
+        unconcerned = r->group;
     }
+    return false;
+}
+
+void tcp_resets_on_applied_command(struct resets *s)
+{
+    if (s->ips != NULL && last_command_concerns_floating_ip(s))
+        resets_sample_connections_soon(s);
 }
 
 struct resets *resets_open(const struct resets_config *config)

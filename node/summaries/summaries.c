@@ -9,6 +9,7 @@
 #include "groupmgr/alternatives.h"
 #include "groupmgr/held_guest.h"
 #include "groupmgr/networks.h"
+#include "groupmgr/state/indexes.h"
 #include "net/msgpack.h"
 #include "node/config/config.h"
 #include "node/executor/stop_timeouts.h"
@@ -50,6 +51,7 @@ static void write_guest(const struct resource *r, uint32_t self, struct sink *s)
 static unsigned write_input(const struct cluster *c, const struct node *self, bool is_periodic,
                             struct bytes *out)
 {
+    const struct resource_span guests = cluster_resources_of_type(c, GUEST_TYPE);
     struct msgpack_sink m;
     unsigned count = 0;
 
@@ -58,16 +60,14 @@ static unsigned write_input(const struct cluster *c, const struct node *self, bo
     sink_kv_str(&m.sink, "node", self->name);
     sink_kv_bool(&m.sink, "settle", is_periodic);
     sink_kv_array_begin(&m.sink, "guests");
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
-        for (unsigned i = 0; i < g->resource_count && count < GUESTS_MAX; i++) {
-            const struct resource *r = g->resources[i];
+    for (unsigned i = 0; i < guests.count && count < GUESTS_MAX; i++) {
+        const struct resource *r = guests.items[i];
 
-            if (!needs_summary(r) || !group_is_allowed_on(g, self) ||
-                resource_is_unused_on(r, self))
-                continue;
-            write_guest(r, self->id, &m.sink);
-            count++;
-        }
+        if (!needs_summary(r) || !group_is_allowed_on(r->group, self) ||
+            resource_is_unused_on(r, self))
+            continue;
+        write_guest(r, self->id, &m.sink);
+        count++;
     }
     sink_end(&m.sink);
     return count;

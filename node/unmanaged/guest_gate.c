@@ -10,6 +10,7 @@
 #include "groupmgr/held_guest.h"
 #include "groupmgr/management.h"
 #include "groupmgr/networks.h"
+#include "groupmgr/state/indexes.h"
 #include "net/housekeeping.h"
 #include "net/message.h"
 #include "node/config/config.h"
@@ -70,7 +71,7 @@ static bool is_gated(const struct guest_gate *gate, const struct resource *r)
     const struct group *g = r->group;
 
     return (r->operation != 0 || resource_held_guest(r) != NULL) && g->owner != 0 &&
-           (g->set == NULL || g->owner == gate->self) && strcmp(r->type, GUEST_TYPE) == 0;
+           (g->set == NULL || g->owner == gate->self);
 }
 
 static void write_guest(const struct cluster *c, const struct resource *r, const char *domain,
@@ -104,6 +105,7 @@ static void write_guests_of(const struct cluster *c, const struct resource *r, s
 static struct bytes encode_input(const struct guest_gate *gate)
 {
     const struct cluster *c = replica_cluster(gate->replica);
+    const struct resource_span guests = cluster_resources_of_type(c, GUEST_TYPE);
     struct message m;
     struct sink *s = message_begin_map(&m);
 
@@ -111,10 +113,9 @@ static struct bytes encode_input(const struct guest_gate *gate)
     sink_kv_str(s, "list", gate->list);
     sink_kv_str(s, "socket", gate->file->socket);
     sink_kv_array_begin(s, "guests");
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count; i++)
-            if (is_gated(gate, g->resources[i]))
-                write_guests_of(c, g->resources[i], s);
+    for (unsigned i = 0; i < guests.count; i++)
+        if (is_gated(gate, guests.items[i]))
+            write_guests_of(c, guests.items[i], s);
     sink_end(s);
     return message_take_bytes(&m);
 }
@@ -123,27 +124,27 @@ static struct bytes encode_input(const struct guest_gate *gate)
 static unsigned digest_guests(const struct guest_gate *gate, uint64_t *ret_guests,
                               uint64_t *ret_owners)
 {
-    const struct cluster *c = replica_cluster(gate->replica);
+    const struct resource_span all =
+        cluster_resources_of_type(replica_cluster(gate->replica), GUEST_TYPE);
     struct digest_sink guests, owners;
     unsigned count = 0;
 
     digest_sink_begin(&guests);
     digest_sink_begin(&owners);
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count; i++) {
-            const struct resource *r = g->resources[i];
+    for (unsigned i = 0; i < all.count; i++) {
+        const struct resource *r = all.items[i];
 
-            if (!is_gated(gate, r))
-                continue;
-            count++;
-            sink_uint(&guests.sink, r->id);
-            sink_str(&guests.sink, resource_text_property(r, "Domain"));
-            sink_str(&guests.sink, resource_text_property(r, "Uri"));
-            sink_bool(&guests.sink, resource_held_guest(r) != NULL);
-            sink_uint(&owners.sink, g->owner);
-            /* The guest's file may be on storage that is mounted only while the group runs. */
-            sink_bool(&owners.sink, r->state == RESOURCE_ONLINE);
-        }
+        if (!is_gated(gate, r))
+            continue;
+        count++;
+        sink_uint(&guests.sink, r->id);
+        sink_str(&guests.sink, resource_text_property(r, "Domain"));
+        sink_str(&guests.sink, resource_text_property(r, "Uri"));
+        sink_bool(&guests.sink, resource_held_guest(r) != NULL);
+        sink_uint(&owners.sink, r->group->owner);
+        /* The guest's file may be on storage that is mounted only while the group runs. */
+        sink_bool(&owners.sink, r->state == RESOURCE_ONLINE);
+    }
     *ret_guests = digest_sink_end(&guests);
     *ret_owners = digest_sink_end(&owners);
     return count;

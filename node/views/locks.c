@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "groupmgr/locks.h"
 #include "groupmgr/sets.h"
+#include "groupmgr/state/indexes.h"
 #include "node/views/parts.h"
 
 static const char *get_lock_holder_name(const struct resource_lock *lock)
@@ -107,9 +108,22 @@ const char *describe_lock_behind_refusal(const struct cluster *c, const struct r
     return text != NULL ? arena_printf(a, "resource %s", text) : NULL;
 }
 
+static bool any_timer_job_runs(const struct cluster *c)
+{
+    const struct resource_span units = cluster_resources_of_type(c, "Generic Service");
+
+    for (unsigned i = 0; i < units.count; i++)
+        if (resource_driver_lock(units.items[i]) != NULL && resource_is_timer(units.items[i]))
+            return true;
+    return false;
+}
+
 const struct resource *find_resource_blocking_drain(const struct cluster *c, const struct node *n)
 {
     if (n->drain == DRAIN_COMPLETED || (n->drain != DRAIN_IN_PROGRESS && !drain_respects_locks(n)))
+        return NULL;
+    /* Callers poll the node during a drain, so look at its groups only if one can be locked. */
+    if (!drain_respects_locks(n) && !any_timer_job_runs(c))
         return NULL;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         if (g->owner != n->id)

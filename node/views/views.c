@@ -4,6 +4,7 @@
 
 #include "base/array.h"
 #include "consensus/consensus.h"
+#include "groupmgr/state/indexes.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/config/config.h"
 #include "node/host/aio_limit.h"
@@ -168,13 +169,14 @@ static void view_keys(const struct view *v, const struct node *n, struct sink *s
 void view_node(const struct view *v, const struct node *n, struct sink *s)
 {
     uint64_t groups = 0, isolated = 0, in_turn = 0;
+    const struct group *g;
 
-    for (const struct group *g = cluster_next_group(v->cluster, NULL); g != NULL;
-         g = cluster_next_group(v->cluster, g)) {
-        bool owned = g->owner == n->id, waits = owned && group_awaits_owner(v->cluster, g);
-        groups += owned && (g->spare == CAUSE_NONE || g->state != GROUP_OFFLINE);
+    for (unsigned i = 0; (g = node_group_at(n, i)) != NULL; i++) {
+        bool waits = group_awaits_owner(v->cluster, g);
+
+        groups += g->spare == CAUSE_NONE || g->state != GROUP_OFFLINE;
         isolated += waits;
-        in_turn += owned && g->rescue_at_ms != 0 && !waits;
+        in_turn += g->rescue_at_ms != 0 && !waits;
     }
     sink_map_begin(s);
     sink_kv_uint(s, "id", n->id);

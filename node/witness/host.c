@@ -7,6 +7,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/version.h"
+#include "groupmgr/state/indexes.h"
 #include "net/housekeeping.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
@@ -60,20 +61,21 @@ static const struct node *find_witness_host(const struct witness_host *h)
                                   find_disk_witness_node(host_cluster_state(h)));
 }
 
-static bool node_runs_groups(const struct cluster *c, const struct node *n)
+static bool node_runs_groups(const struct node *n)
 {
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        if (g->owner == n->id && g->state != GROUP_OFFLINE && g->state != GROUP_FAILED)
+    const struct group *g;
+
+    for (unsigned i = 0; (g = node_group_at(n, i)) != NULL; i++)
+        if (g->state != GROUP_OFFLINE && g->state != GROUP_FAILED)
             return true;
     return false;
 }
 
 /* At most one of two nodes is the better witness host, so the witness never flaps. */
-static bool is_better_witness_host(const struct cluster *c, const struct node *n,
-                                   const struct node *than)
+static bool is_better_witness_host(const struct node *n, const struct node *than)
 {
     return n->paused != than->paused ? than->paused
-                                     : !node_runs_groups(c, than) && node_runs_groups(c, n);
+                                     : !node_runs_groups(than) && node_runs_groups(n);
 }
 
 static bool decide_witness_hand_over(struct witness_host *h)
@@ -86,7 +88,7 @@ static bool decide_witness_hand_over(struct witness_host *h)
         return can && !h->has_left;
     if (host != NULL && host->id != h->config.self)
         h->gave_ms = 0;
-    if (!can || !is_better_witness_host(host_cluster_state(h), partner, host)) {
+    if (!can || !is_better_witness_host(partner, host)) {
         h->misplaced_ms = 0;
         return false;
     }

@@ -20,7 +20,8 @@ void sync_schedule_free(struct sync_schedule *s)
     (void)s;
 }
 
-void sync_schedule_on_state_change(struct sync_schedule *s)
+void sync_schedule_on_command(struct sync_schedule *s, const struct command *cmd)
 {
     (void)s;
+    (void)cmd;
 }
