@@ -7,6 +7,7 @@ import subprocess
 import pytest
 
 import harness
+import machines
 
 GROUPS, EACH = 30, 5
 
@@ -93,7 +94,8 @@ def test_the_command_shows_and_completes_all(cluster):
 
 def test_a_small_cluster_passes_the_large_ones_check():
     lease = ["--lease-ms", str(harness.ROOMY_LEASE_MS)] if harness.ROOMY_LEASE_MS else []
+    real = ["--real-every", "0" if machines.why_not() else "50"]  # Floating IPs need a namespace.
     done = subprocess.run([harness.TOP / "tests/bench/bench-sizes", "--groups", "100", "--few",
-                           "40", "--resources", "2", "--mode", harness.MODE, *lease],
+                           "40", "--resources", "3", "--mode", harness.MODE, *lease, *real],
                           capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
