@@ -535,8 +535,10 @@ void host_free(struct host *h)
 
 static void host_fill_env(struct host *h)
 {
+    h->check_timers = (struct check_timers){.loop = h->loop};
     h->env = (struct unit_env){
         .loop = h->loop,
+        .check_timers = &h->check_timers,
         .guardians = h->guardians,
         .dir = h->dir,
         .node = h->node,

@@ -6,6 +6,7 @@
 #include <uthash.h>
 
 #include "net/rpc/rpc.h"
+#include "resources/monitor/check_timer.h"
 #include "resources/monitor/host.h"
 #include "resources/monitor/lease.h"
 #include "resources/monitor/self_fencing.h"
@@ -27,6 +28,7 @@ struct host {
     uv_loop_t *loop;
     char *dir, *node, *cgroup_prefix;
     struct unit_env env;
+    struct check_timers check_timers;
     struct guardians *guardians;
     char exposed[400]; /* Why services may outlive Holdfast, and the remedy; "" if they cannot. */
     struct lease *lease;

@@ -91,8 +91,8 @@ void unit_stop_timers(struct unit *u)
     free(u->probe.online_text);
     u->probe.online_text = NULL;
     uv_timer_stop(&u->limit);
-    loop_timer_stop(&u->looks_alive);
-    loop_timer_stop(&u->is_alive);
+    check_timer_stop(&u->looks_alive);
+    check_timer_stop(&u->is_alive);
     u->check = CHECK_NONE;
 }
 
@@ -666,10 +666,10 @@ struct unit *unit_new(const struct unit_env *env, uint64_t id, const char *name)
     u->name = xstrdup(name);
     uv_timer_init(env->loop, &u->limit);
     u->limit.data = u;
-    loop_timer_init(&u->looks_alive, env->loop, u);
-    loop_timer_init(&u->is_alive, env->loop, u);
+    u->looks_alive = (struct check_timer){.all = env->check_timers, .data = u};
+    u->is_alive = (struct check_timer){.all = env->check_timers, .data = u};
     loop_timer_init(&u->overdue, env->loop, u);
-    u->open_handles = 4;
+    u->open_handles = 2;
     return u;
 }
 
@@ -693,7 +693,7 @@ void unit_free(struct unit *u)
     life_free(u->waiting);
     u->waiting = NULL;
     uv_close((uv_handle_t *)&u->limit, unit_on_closed);
-    uv_close((uv_handle_t *)&u->looks_alive.handle, unit_on_closed);
-    uv_close((uv_handle_t *)&u->is_alive.handle, unit_on_closed);
+    check_timer_stop(&u->looks_alive);
+    check_timer_stop(&u->is_alive);
     uv_close((uv_handle_t *)&u->overdue.handle, unit_on_closed);
 }

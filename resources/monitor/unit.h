@@ -30,6 +30,7 @@ struct unit_refusal {
 /* Shared by all units. Borrowed as long as a unit exists. */
 struct unit_env {
     uv_loop_t *loop;
+    struct check_timers *check_timers;
     struct guardians *guardians;
     const char *dir;
     const char *node;

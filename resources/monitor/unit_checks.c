@@ -78,7 +78,7 @@ static void unit_on_is_alive(void *data)
     if (u->check == CHECK_NONE)
         unit_begin_check(u, CHECK_IS_ALIVE);
     else /* The cheap check is under way; this one is next. */
-        loop_timer_start(&u->is_alive, unit_on_is_alive, 1, 0);
+        check_timer_start(&u->is_alive, unit_on_is_alive, 1);
 }
 
 static uint32_t looks_alive_ms(const struct unit *u)
@@ -90,8 +90,8 @@ static uint32_t looks_alive_ms(const struct unit *u)
 
 void unit_check_within(struct unit *u, uint32_t ms)
 {
-    if (loop_timer_is_pending(&u->looks_alive))
-        loop_timer_start(&u->looks_alive, unit_on_looks_alive, MIN(ms, looks_alive_ms(u)), 0);
+    if (check_timer_is_pending(&u->looks_alive))
+        check_timer_start(&u->looks_alive, unit_on_looks_alive, MIN(ms, looks_alive_ms(u)));
 }
 
 static bool is_spared(const struct unit *u)
@@ -104,8 +104,8 @@ void unit_spare(struct unit *u, uint64_t ms)
     if (!probe_is_set(&u->life->health))
         return;
     u->life->spared_until_ms = uv_now(u->env->loop) + ms;
-    if (loop_timer_is_pending(&u->is_alive))
-        loop_timer_start(&u->is_alive, unit_on_is_alive, 0, 0);
+    if (check_timer_is_pending(&u->is_alive))
+        check_timer_start(&u->is_alive, unit_on_is_alive, 0);
 }
 
 /* Set the time of the next checks. The interval counts from the end of the last check, so that slow
@@ -117,10 +117,10 @@ void unit_plan_checks(struct unit *u)
 
     if (u->unwatched)
         return;
-    if (l->ops->looks_alive != NULL && !loop_timer_is_pending(&u->looks_alive))
-        loop_timer_start(&u->looks_alive, unit_on_looks_alive, looks_alive_ms(u), 0);
-    if (has_is_alive(u) && !loop_timer_is_pending(&u->is_alive))
-        loop_timer_start(&u->is_alive, unit_on_is_alive, MIN(soon_ms, l->is_alive_ms), 0);
+    if (l->ops->looks_alive != NULL && !check_timer_is_pending(&u->looks_alive))
+        check_timer_start_rounded(&u->looks_alive, unit_on_looks_alive, looks_alive_ms(u));
+    if (has_is_alive(u) && !check_timer_is_pending(&u->is_alive))
+        check_timer_start_rounded(&u->is_alive, unit_on_is_alive, MIN(soon_ms, l->is_alive_ms));
 }
 
 void unit_reset_checks(struct unit *u)
@@ -152,15 +152,15 @@ void unit_change_checks(struct unit *u, uint32_t looks_alive_ms, uint32_t is_ali
         unit_set_awaiting_health_check(u, u->probe.is_awaited && probe_is_set(&l->health));
         u->probe.has_passed = false;
         u->probing &= has_is_alive(u) || l->ops->looks_alive != NULL;
-        loop_timer_stop(&u->is_alive);
+        check_timer_stop(&u->is_alive);
     }
     if (is_new && !is_online)
-        loop_timer_start(&u->is_alive, unit_run_probe, 0, 0);
+        check_timer_start(&u->is_alive, unit_run_probe, 0);
     if (is_online && !unit_is_suspended(u) && !u->unwatched && l->failed_checks == 0) {
         if (old.looks_alive_ms != l->looks_alive_ms)
-            loop_timer_stop(&u->looks_alive);
+            check_timer_stop(&u->looks_alive);
         if ((is_new || old.is_alive_ms != l->is_alive_ms) && has_is_alive(u))
-            loop_timer_start(&u->is_alive, unit_on_is_alive, 0, 0);
+            check_timer_start(&u->is_alive, unit_on_is_alive, 0);
         unit_plan_checks(u);
         unit_start_next_control(u);
     }
@@ -175,8 +175,8 @@ void unit_pause_checks(struct unit *u)
     u->unwatched = u->life->context.unwatched = true;
     unit_set_awaiting_health_check(u, false);
     unit_reset_checks(u);
-    loop_timer_stop(&u->looks_alive);
-    loop_timer_stop(&u->is_alive);
+    check_timer_stop(&u->looks_alive);
+    check_timer_stop(&u->is_alive);
     if (u->check != CHECK_NONE)
         uv_timer_stop(&u->limit);
     unit_start_next_control(u);
@@ -189,9 +189,9 @@ void unit_resume_checks(struct unit *u)
         unit_arm_timeout(u);
     u->probing = has_is_alive(u) || u->life->ops->looks_alive != NULL;
     if (has_is_alive(u))
-        loop_timer_start(&u->is_alive, unit_on_is_alive, 0, 0);
+        check_timer_start(&u->is_alive, unit_on_is_alive, 0);
     else if (u->probing)
-        loop_timer_start(&u->looks_alive, unit_on_looks_alive, 0, 0);
+        check_timer_start(&u->looks_alive, unit_on_looks_alive, 0);
     unit_plan_checks(u);
 }
 
@@ -221,8 +221,8 @@ static void check_again(struct unit *u, const char *text)
     free(u->check_failure);
     u->check_failure = xstrdup(text);
     /* A failing cheap check would shorten the pause, and a passing one proves nothing. */
-    loop_timer_stop(&u->looks_alive);
-    loop_timer_start(&u->is_alive, unit_on_is_alive, MIN(l->recheck_ms, l->is_alive_ms), 0);
+    check_timer_stop(&u->looks_alive);
+    check_timer_start(&u->is_alive, unit_on_is_alive, MIN(l->recheck_ms, l->is_alive_ms));
     unit_start_next_control(u);
     if (has_warned(u))
         warn_of_check(u);
@@ -270,7 +270,7 @@ void unit_on_alive(bool alive, const char *text, void *data)
         on_passed(u, answered);
     } else if (answered == CHECK_LOOKS_ALIVE && l->ops->is_alive != NULL) {
         /* The cheap check may be wrong: the thorough one decides, at once. */
-        loop_timer_stop(&u->is_alive);
+        check_timer_stop(&u->is_alive);
         unit_begin_check(u, CHECK_IS_ALIVE);
     } else {
         on_failed(u, l->ops->is_alive == NULL || !l->context.type->is_rechecked, text);

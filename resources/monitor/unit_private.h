@@ -3,6 +3,7 @@
 #define HOLDFAST_RESOURCES_UNIT_PRIVATE_H
 
 #include "net/loop_timer.h"
+#include "resources/monitor/check_timer.h"
 #include "resources/monitor/life.h"
 #include "resources/monitor/unit.h"
 
@@ -92,8 +93,8 @@ struct unit {
 
     int64_t pending_ms; /* How long `limit` runs; NEVER: no limit. */
     uv_timer_t limit;   /* Runs for PendingTimeout, for a check, or to note a slow termination. */
-    struct loop_timer looks_alive;
-    struct loop_timer is_alive;
+    struct check_timer looks_alive;
+    struct check_timer is_alive;
     enum unit_check check; /* The check that has not been answered. */
     bool check_waits;      /* The handler gets `check` after the control or action that runs. */
     struct unit_probe probe;

@@ -129,7 +129,7 @@ static void report_slow_start(struct unit *u, const char *remark, struct arena *
 static void continue_without_check_result(struct unit *u)
 {
     if (awaits_readiness(u))
-        loop_timer_start(&u->is_alive, unit_run_probe, u->life->ready_ms, 0);
+        check_timer_start(&u->is_alive, unit_run_probe, u->life->ready_ms);
     else
         unit_on_probed(u, NULL);
 }
