@@ -13,6 +13,7 @@
 #include "node/inventory/standby.h"
 #include "node/relay/relay.h"
 #include "node/replica/replica.h"
+#include "node/server/forecast_child.h"
 #include "node/server/permissions.h"
 #include "node/server/server.h"
 #include "node/server/state_copy.h"
@@ -38,6 +39,8 @@ struct round {
     struct risk *risk;
     uint64_t digest; /* Fingerprint of the copied cluster state. */
     struct forecasts made;
+    struct fork_snapshot *child; /* NULL: a thread makes the forecasts from `state`. */
+    bool awaits_child;           /* A thread waits for `child`, and has not begun to free it. */
     /* Only the worker thread uses the fields below, `made.of` and `made.arena` while it works. */
     struct state_copy state;
     struct check_results lacks;
@@ -132,33 +135,27 @@ static uint64_t thread_time_ms(void)
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
-static void list_nodes_to_forecast(struct round *round, const struct cluster *c)
+static void wait_for_child(uv_work_t *work)
 {
-    struct forecasts *f = &round->made;
+    struct round *round = work->data;
 
-    f->of = arena_alloc(&f->arena, NODES_MAX * sizeof *f->of);
-    for (const struct node *n = cluster_next_node(c, NULL); n != NULL;
-         n = cluster_next_node(c, n)) {
-        if (n->state == NODE_DOWN)
-            continue;
-        round->needed |= (uint64_t)forecast_is_needed(c, n) << f->count;
-        f->of[f->count++].node = n->id;
-    }
+    round->failed = !forecast_child_wait(round->child, &round->made, &round->spent_ms);
+    round->needed = 0;
 }
 
-/* Forecast the next node's failure. A simulation is irreversible, so each gets a state copy. */
+/* Without a child, forecast the next node's failure on a copy that is decoded for it alone. */
 static void forecast_next_node_failure(uv_work_t *work)
 {
     struct round *round = work->data;
     uint64_t began_ms = thread_time_ms();
     struct cluster *copy = NULL;
 
+    if (round->needed == 0)
+        return;
     if (round->tree == NULL)
         round->tree = state_copy_decode(&round->state, &round->tree_arena);
     round->failed = round->tree == NULL || cluster_read(round->tree, &copy) != 0;
-    if (!round->failed && round->made.of == NULL)
-        list_nodes_to_forecast(round, copy);
-    if (!round->failed && round->needed != 0) {
+    if (!round->failed) {
         struct forecast *f = &round->made.of[__builtin_ctzll(round->needed)];
 
         round->needed &= round->needed - 1;
@@ -175,6 +172,7 @@ static void release_forecast_inputs(uv_work_t *work)
     arena_release(&round->tree_arena);
     check_results_release(&round->lacks);
     state_copy_release(&round->state);
+    fork_snapshot_free(round->child);
 }
 
 /* ------------------------------------------------------------ on the loop */
@@ -214,6 +212,7 @@ static void on_forecast_made(uv_work_t *work, int status)
     struct round *round = work->data;
 
     (void)status;
+    round->awaits_child = false;
     if (round->needed == 0 || round->failed || round->risk->api->closing)
         queue_forecast_work(round, release_forecast_inputs, on_all_forecasts_finished);
     else
@@ -231,8 +230,14 @@ static void copy_state_and_start_forecasts(struct round *round)
     round->lacks = standby_predicted_faults(a->config.standby);
     round->made.index = cluster_index(c);
     round->made.stamp_ms = cluster_now_ms(c);
-    state_copy_take_snapshot(&round->state, a->config.replica);
-    queue_forecast_work(round, forecast_next_node_failure, on_forecast_made);
+    round->needed = forecasts_list_nodes(&round->made, c);
+    if (round->needed != 0)
+        round->child = forecast_child_begin(c, &round->lacks);
+    round->awaits_child = round->child != NULL;
+    if (round->needed != 0 && round->child == NULL)
+        state_copy_take_snapshot(&round->state, a->config.replica);
+    queue_forecast_work(round, round->awaits_child ? wait_for_child : forecast_next_node_failure,
+                        on_forecast_made);
 }
 
 static void on_forecast_timer(uv_timer_t *timer)
@@ -325,6 +330,8 @@ struct risk *risk_open(struct api *a)
 void risk_close(struct risk *r)
 {
     refuse_all_waiting_calls(r, ERROR_NOT_READY, "this node is stopping");
+    if (r->round != NULL && r->round->awaits_child)
+        fork_snapshot_cancel(r->round->child);
     uv_close((uv_handle_t *)&r->timer, NULL);
 }
 

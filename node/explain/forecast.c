@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/indexes.h"
 #include "groupmgr/state/placement/guest_memory.h"
 #include "node/views/parts.h"
 
@@ -35,13 +36,12 @@ static bool node_loss_could_affect_group(const struct group *g)
            (g->persistent_online && g->state != GROUP_OFFLINE);
 }
 
-bool forecast_is_needed(const struct cluster *c, const struct node *n)
+bool forecast_is_needed(const struct node *n)
 {
-    if (n->state == NODE_DOWN)
-        return false;
-    for (const struct group *g = cluster_next_group(c, NULL); g != NULL;
-         g = cluster_next_group(c, g))
-        if (g->owner == n->id && node_loss_could_affect_group(g))
+    const struct group *g;
+
+    for (unsigned i = 0; n->state != NODE_DOWN && (g = node_group_at(n, i)) != NULL; i++)
+        if (node_loss_could_affect_group(g))
             return true;
     return false;
 }

@@ -49,7 +49,7 @@ struct forecast {
 };
 
 /* Return whether the loss of node `n` would stop a group. If not, its forecast is empty. */
-bool forecast_is_needed(const struct cluster *c, const struct node *n);
+bool forecast_is_needed(const struct node *n);
 /* Simulate the loss of the running node `id` on `copy`, a copy of the cluster state. Names go in
  * the arena `a`. A start fails where `lacks` (may be NULL) or a recorded refusal predicts it. */
 void forecast_make(struct cluster *copy, const struct check_results *lacks, uint32_t id,

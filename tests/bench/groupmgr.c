@@ -2,8 +2,8 @@
  * `make bench-groupmgr` prints a table; with --check it ends with 1 if a figure
  * is over its bound; a miss with a long queue always does, and --queue measures only that. With
  * --drains, which `make test-all` runs, it only checks that large drains and their failback
- * complete. One thread, no disk, no network: the state machine alone, and the encoding of its
- * snapshot.
+ * complete. --forecast measures only the forecasts of cluster.risk. One thread, no disk, no
+ * network: the state machine alone, and the encoding of its snapshot.
  *
  * The long queue has 4,096 running and 4,096 queued groups. A call that changes nothing may take
  * 50 us of CPU time (95th percentile), and another call 1 ms (99th). There are five workloads, on 4
@@ -19,7 +19,7 @@
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-#include "node/explain/forecast.h"
+#include "node/server/forecast_child.h"
 #include "node/stories/stories.h"
 #include "node/views/views.h"
 
@@ -651,34 +651,32 @@ static void measure_queue(struct bench *b)
     b->failed |= judged.failed;
 }
 
-/* A round of cluster.risk takes this for each node, in another thread. */
+/* A round of cluster.risk, as the daemon makes it. bench-growth reads the second line. */
 static void measure_forecast(struct bench *b)
 {
-    struct bytes image = BYTES_INIT;
-    struct msgpack_sink sink;
-    struct arena arena = {0};
-    const struct value *tree;
-    struct cluster *copy = NULL;
-    struct forecast forecast;
+    struct forecasts all = {0};
+    uint64_t children_ms;
 
-    msgpack_sink_init(&sink, &image);
-    cluster_write(b->cluster, &sink.sink);
-    if (msgpack_read(image.data, image.len, &arena, &tree) != 0)
-        exit(1);
+    cluster_digest(b->cluster); /* As the last pulse has. */
     double start = seconds();
-    if (cluster_read(tree, &copy) != 0)
-        exit(1);
-    double read = seconds();
-    forecast_make(copy, NULL, 1, &arena, &forecast);
-    tell(b, "forecast of a node's loss: the rehearsal", (seconds() - read) * 1e3, "ms", 0);
-    cluster_free(copy);
-    tell(b, "  with its copy of the state", (seconds() - start) * 1e3, "ms", 0);
-    if (forecast.fates[FATE_MOVES].count != GROUPS / NODES) {
-        fprintf(stderr, "the forecast moves %u groups\n", forecast.fates[FATE_MOVES].count);
+    forecasts_list_nodes(&all, b->cluster);
+    struct fork_snapshot *child = forecast_child_begin(b->cluster, NULL);
+    if (child == NULL || !forecast_child_wait(child, &all, &children_ms)) {
+        fprintf(stderr, "the child that makes the forecasts has failed\n");
         exit(1);
     }
-    arena_release(&arena);
-    bytes_release(&image);
+    fork_snapshot_free(child);
+    double took_ms = (seconds() - start) * 1e3 + (double)children_ms;
+
+    tell(b, "forecasts of the loss of each node", took_ms, "ms", 0);
+    tell(b, "  one of them, with its copy of the state", took_ms / all.count, "ms", 0);
+    for (unsigned i = 0; i < NODES; i++) {
+        if (all.of[i].fates[FATE_MOVES].count != GROUPS / NODES) {
+            fprintf(stderr, "a forecast moves %u groups\n", all.of[i].fates[FATE_MOVES].count);
+            exit(1);
+        }
+    }
+    arena_release(&all.arena);
 }
 
 /* The best of a few: consoles ask again and again. */
@@ -752,6 +750,12 @@ int main(int argc, char **argv)
         measure_drains(&b, 0);
         cluster_free(b.cluster);
         return b.failed ? 1 : 0;
+    }
+    if (argc > 1 && strcmp(argv[1], "--forecast") == 0) {
+        measure_load(&b);
+        measure_forecast(&b);
+        cluster_free(b.cluster);
+        return 0;
     }
     measure_queue(&b);
     if (argc > 1 && strcmp(argv[1], "--queue") == 0) {

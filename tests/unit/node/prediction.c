@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "net/msgpack.h"
-#include "node/explain/forecast.h"
+#include "node/server/forecast_child.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;
@@ -114,4 +114,45 @@ Test(prediction, maintenance_stops_the_failover_and_not_the_fencing)
     care_apply(&t, &(struct command){.kind = COMMAND_CLUSTER_MAINTENANCE, .maintenance.on = 1});
     expect_loss(FENCING_STEP_DEVICE, false, "would be fenced, even in maintenance");
     care_expect(&t, "cluster-maintenance", "but a lost node is still fenced");
+}
+
+static void expect_same_groups(const struct fated *found, const struct fated *expected)
+{
+    cr_assert_eq(found->count, expected->count);
+    for (unsigned i = 0; i < expected->count && i < FORECAST_NAMES_MAX; i++) {
+        const struct fated_group *a = &found->first[i], *b = &expected->first[i];
+
+        cr_expect_str_eq(a->name, b->name);
+        cr_expect_str_eq(a->to != NULL ? a->to : "", b->to != NULL ? b->to : "");
+    }
+}
+
+Test(prediction, the_child_forecasts_each_node_as_a_decoded_copy_does)
+{
+    struct forecasts all = {0};
+    uint64_t cpu_ms;
+
+    for (unsigned i = 0; i <= FORECAST_NAMES_MAX; i++)
+        care_group(&t, arena_printf(&arena, "%0*u", NAME_BYTES_MAX, i), NULL, 0);
+    care_set(&t, "everywhere");
+    uint64_t digest = cluster_digest(t.cluster);
+
+    cr_assert_eq(forecasts_list_nodes(&all, t.cluster), 7);
+    struct fork_snapshot *child = forecast_child_begin(t.cluster, NULL);
+    cr_assert(child != NULL && forecast_child_wait(child, &all, &cpu_ms));
+    fork_snapshot_free(child);
+    cr_expect_eq(cluster_digest(t.cluster), digest);
+    cr_expect_eq(all.of[0].fates[FATE_MOVES].count, FORECAST_NAMES_MAX + 2);
+    for (unsigned i = 0; i < all.count; i++) {
+        struct cluster *copy = copy_of_state();
+        struct forecast expected;
+
+        /* If the losses added up, the set would have no copy left after the third. */
+        forecast_make(copy, NULL, A + i, &arena, &expected);
+        cr_expect_eq(all.of[i].node, A + i);
+        for (unsigned fate = 0; fate < FATE_COUNT; fate++)
+            expect_same_groups(&all.of[i].fates[fate], &expected.fates[fate]);
+        cluster_free(copy);
+    }
+    arena_release(&all.arena);
 }
