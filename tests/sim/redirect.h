@@ -1,7 +1,9 @@
-/* Included before everything else when the product is compiled for the
- * simulation (-include): what it asks of the C library about memory, chance and
- * its own end it asks of tests/sim instead. The product's sources know nothing
- * of it.
+/* What the product asks of the C library about memory, chance and its own end, it asks of tests/sim
+ * instead. The product's sources know nothing of it.
+ *
+ * sim.mk includes this file in front of the sources that it compiles again. In the other objects,
+ * it renames the calls that have a macro above the first #ifdef. So each of those macros must call
+ * a function with the same parameters.
  *
  * Function-like on purpose: a struct member or an attribute of the same name is
  * left alone. */
@@ -35,12 +37,14 @@ void sim_free(void *p);
 void sim_exit(int status) __attribute__((noreturn));
 ssize_t sim_getrandom(void *buffer, size_t size, unsigned flags);
 int sim_getpid(void);
+int sim_mkdir(const char *path, mode_t mode);
+int sim_chmod(const char *path, mode_t mode);
 
 #define _exit(status) sim_exit(status)
 #define getrandom(buffer, size, flags) sim_getrandom(buffer, size, flags)
 #define getpid() sim_getpid()
-#define mkdir(path, mode) ((void)(path), (void)(mode), 0)
-#define chmod(path, mode) ((void)(path), (void)(mode), 0)
+#define mkdir(path, mode) sim_mkdir(path, mode)
+#define chmod(path, mode) sim_chmod(path, mode)
 
 /* Files: only monitor_link.c (the monitor's lock), lease.c (a timer that is a
  * descriptor) and watchdog.c touch any. Elsewhere these are names of methods. */

@@ -1,14 +1,15 @@
 # The simulator: whole clusters in one process on a virtual clock (docs/internals/simulation.md).
 #
-# The product is compiled once more, with redirect.h in front of it, into an archive. tests/sim
-# replaces libuv, sockets, disk and clocks. To replace a file of the product, define there every
-# function of that file that is called: the linker then leaves the file in the archive.
+# An archive has the product's objects, with the calls of redirect.h redirected. tests/sim replaces
+# libuv, sockets, disk and clocks. To replace a file of the product, define there every function of
+# that file that is called: the linker then leaves the file in the archive.
 
 # tests/sim replaces these directories, except for the comparison of paths in mount_table.c.
 SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds guardian driver handler)
-SIM_PRODUCT  := $(call archive,sim/product,$(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
+SIM_SOURCES  := $(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
     $(call sources,base net consensus resources api node)) resources/holds/mount_table.c \
-    $(GROUPMGR_SOURCES),$(BUILD)/sim)
+    $(GROUPMGR_SOURCES)
+SIM_PRODUCT  := $(call archive,sim/product,$(SIM_SOURCES),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log_position_report cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
     transport_open transport_send lease_set data_dir_condemn memory_for_guests
@@ -23,34 +24,48 @@ $(BUILD)/tests/sim-state: private LINK_FLAGS = -Wl,--allow-multiple-definition \
     -Wl,--wrap=cluster_objects_digest,--wrap=verify_fence_devices \
     $(SIM_WRAPPED:%=-Wl,--wrap=%)
 
-# The linker's --wrap does not see calls within code that is optimized at link time.
-$(BUILD)/sim/%.o: LAST += -include tests/sim/redirect.h -DCHECK_INVARIANTS -O1 -g1 -fno-lto
-$(BUILD)/tests/sim/%.o: LAST += -fno-lto
-$(BUILD)/sim/base/digest.o: LAST += -O2 # At -O1, xxHash calls memcpy() for each word.
-$(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
-	$(compile)
+# $(call sim_flags,SOURCES,FLAGS) has these files of the product compiled again, with these flags.
+sim_objects = $(patsubst %.c,$(BUILD)/sim/%.o,$(1))
+sim_flags   = $(eval SIM_COMPILED += $(1))$(eval $(call sim_objects,$(1)): SIM_FLAGS += $(2))
+SIM_COMPILED := $(shell grep -l INVARIANT $(SIM_SOURCES))
+$(call sim_flags,base/digest.c,-O2) # At -O1, xxHash calls memcpy() for each word.
 
 # Smaller limits, so that short histories reach them.
-$(BUILD)/sim/consensus/guard/commit.o: FIRST += -DTURN_BYTES=400
-$(BUILD)/sim/consensus/state_machine.o: FIRST += -DAT_ONCE_BYTES=800 -DLATER_BYTES=400
-$(BUILD)/sim/groupmgr/state/record.o $(BUILD)/sim/groupmgr/state/session.o: FIRST += -DFULL_TABLE_LOG2=5U
-$(BUILD)/sim/groupmgr/rules/recovery/rescue.o: FIRST += -DGROUPS_A_TURN=2
-$(BUILD)/sim/node/executor/queue.o: FIRST += -DLOOKS_A_TURN=5
-$(addprefix $(BUILD)/sim/consensus/guard/,guard_messages.o resend.o split_entries.o): FIRST += -DPART_BYTES=2000
-$(BUILD)/sim/consensus/transport/snapshot_send.o: FIRST += -DSNAPSHOT_CHUNK_BYTES=700
-$(BUILD)/sim/groupmgr/state/session.o $(BUILD)/sim/groupmgr/restore.o \
-    $(BUILD)/sim/node/relay/relay_changes.o $(BUILD)/sim/node/calls/query.o \
-    $(BUILD)/tests/sim/client.o $(BUILD)/tests/sim/generate.o: LAST += -include tests/sim/session_limits.h
-$(BUILD)/sim/node/calls/risk.o: LAST += -include tests/sim/no_cpu_time.h
+$(call sim_flags,consensus/guard/commit.c,-DTURN_BYTES=400)
+$(call sim_flags,consensus/state_machine.c,-DAT_ONCE_BYTES=800 -DLATER_BYTES=400)
+$(call sim_flags,groupmgr/state/record.c groupmgr/state/session.c,-DFULL_TABLE_LOG2=5U)
+$(call sim_flags,groupmgr/rules/recovery/rescue.c,-DGROUPS_A_TURN=2)
+$(call sim_flags,node/executor/queue.c,-DLOOKS_A_TURN=5)
+$(call sim_flags,$(addprefix consensus/guard/,guard_messages.c resend.c split_entries.c),-DPART_BYTES=2000)
+$(call sim_flags,consensus/transport/snapshot_send.c,-DSNAPSHOT_CHUNK_BYTES=700)
+$(call sim_flags,groupmgr/state/session.c groupmgr/restore.c node/relay/relay_changes.c \
+    node/calls/query.c,-include tests/sim/session_limits.h)
+$(BUILD)/tests/sim/client.o $(BUILD)/tests/sim/generate.o: LAST += -include tests/sim/session_limits.h
+$(call sim_flags,node/calls/risk.c,-include tests/sim/no_cpu_time.h)
 
-# The objects whose file operations are redirected, too: see redirect.h.
-$(BUILD)/sim/node/identity/own_id.o $(BUILD)/sim/node/identity/join_client.o \
-    $(BUILD)/sim/node/identity/key_store.o $(BUILD)/sim/node/host/data_dir.o \
-    $(BUILD)/sim/node/membership/recovery.o \
-    $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: FIRST += -DSIM_FOLDER
-$(BUILD)/sim/resources/link/monitor_link.o $(BUILD)/sim/resources/monitor/lease.o \
-    $(BUILD)/sim/resources/monitor/watchdog.o $(BUILD)/sim/node/host/data_dir.o \
-    $(BUILD)/tests/sim/loop.o $(BUILD)/tests/sim/watchdog.o: FIRST += -DSIM_FILES
+# The files whose file operations are redirected, too: see redirect.h.
+$(call sim_flags,$(addprefix node/identity/,own_id.c join_client.c key_store.c) node/host/data_dir.c \
+    node/membership/recovery.c,-DSIM_FOLDER)
+$(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: FIRST += -DSIM_FOLDER
+$(call sim_flags,resources/link/monitor_link.c resources/monitor/lease.c resources/monitor/watchdog.c \
+    node/host/data_dir.c,-DSIM_FILES)
+$(BUILD)/tests/sim/loop.o $(BUILD)/tests/sim/watchdog.o: FIRST += -DSIM_FILES
+
+# Neither objcopy nor the linker's --wrap sees calls within code that is optimized at link time.
+SIM_COMPILED := $(sort $(if $(findstring -flto,$(COMPILER)),$(SIM_SOURCES),$(SIM_COMPILED)))
+$(BUILD)/tests/sim/%.o: LAST += -fno-lto
+$(call sim_objects,$(SIM_COMPILED)): LAST += -include tests/sim/redirect.h -DCHECK_INVARIANTS \
+    -O1 -g1 -fno-lto $(SIM_FLAGS)
+$(call sim_objects,$(SIM_COMPILED)): $(BUILD)/sim/%.o: %.c tests/sim/redirect.h $(BUILD)/flags
+	$(compile)
+
+# All other objects are copies of the product's, in which the calls are renamed as redirect.h says.
+SIM_RENAMED := $(shell sed -n '/^.ifdef/q; s/^.define \([a-z_]*\).* \(sim_[a-z_]*\).*/\1=\2/p' \
+    tests/sim/redirect.h)
+$(call sim_objects,$(filter-out $(SIM_COMPILED),$(SIM_SOURCES))): $(BUILD)/sim/%.o: $(BUILD)/%.o \
+    tests/sim/redirect.h
+	@mkdir -p $(@D)
+	$(Q)objcopy $(SIM_RENAMED:%=--redefine-sym %) $< $@
 
 # The replicated PostgreSQL: tests/sim/database/world.h. These files of its driver are real. Their
 # variables go into one section, which is swapped between the nodes: sanitizers do not allow that.

@@ -169,6 +169,22 @@ int sim_getpid(void)
     return 1000 + (int)sim.current->life;
 }
 
+/* -------------------------------------------------------------- directories */
+
+int sim_mkdir(const char *path, mode_t mode)
+{
+    (void)path;
+    (void)mode;
+    return 0;
+}
+
+int sim_chmod(const char *path, mode_t mode)
+{
+    (void)path;
+    (void)mode;
+    return 0;
+}
+
 /* ---------------------------------------------------------------------- log */
 
 static void log_put(enum log_level level, const char *area, const char *format, va_list args)
