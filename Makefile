@@ -40,7 +40,8 @@ OWN_LDFLAGS  += -fsanitize=address,undefined
 else ifeq ($(MODE),valgrind)
 CFLAGS       ?= -g -O1
 else
-CFLAGS       ?= -g -O2
+# -g1 gives backtraces their lines. Full debug information would take a sixth longer to compile.
+CFLAGS       ?= -g1 -O2
 OWN_CFLAGS   += -fstack-protector-strong
 OWN_LDFLAGS  += -Wl,-z,relro,-z,now
 # _FORTIFY_SOURCE needs the optimizer, and a distribution may set a level of its own.
