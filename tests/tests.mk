@@ -104,7 +104,7 @@ clusters-build: build manuals faults-build chaos-build floods-build python-build
                 $(BUILD)/tests/holdfastd-planted $(BUILD)/tests/store-client
 units-build: $(UNITS)
 simulations-build: $(addprefix $(BUILD)/tests/,play-scenarios sim/sim sim-database sim-state log-lives)
-# What the steps of tests/checks.toml run without make.
+# What the gate and the search of tests/checks.toml run without make.
 checks-build: clusters-build units-build simulations-build bench-failover-programs windows-build \
               $(BUILD)/tests/bench/groupmgr $(BUILD)/tests/bench/ending
 # Every file of the product, for a look at another compiler's warnings.
@@ -162,63 +162,16 @@ test-pacemaker:
 	@+$(SUBMAKE) MODE=release build
 	@$(PYTEST) --capture=no --tb=short -k '$(ONLY)' tests/machines/pacemaker
 
-# `make test-long [ONLY="suite ..."] [MATCH=expression]`: suites with their long cases and their time
-# limits, for a quiet machine. MATCH is for pytest's -k. Each variable long_SUITE is a suite's command.
-# The suite `web` also uses Firefox, if firefox-esr and geckodriver are in PATH.
-# Suites that measure run one test at a time. The suite `docker` needs an engine, and must be named.
-LONG_SUITES := units types machines ansible unit-times times notifications elections security web dll clusters
-LONG         = HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_QUIET=1 HOLDFAST_TEST_MODE=release
-LONG_PYTEST  = $(PYTEST) $(if $(MATCH),-k '$(MATCH)')
-IN_PAIRS    := -n 2 --dist loadgroup
-cluster_tests = $(1:%=tests/system/cluster/test_%.py)
-
-TYPE_TESTS  := tests/machines/types $(call cluster_tests,outcomes roll) tests/system/chaos/test_mixed.py
-WEB_TESTS   := tests/system/web $(call cluster_tests,risk)
-# These promise a time, or must keep the profile's own lease.
-TIMED_TESTS := $(call cluster_tests,addresses all_killed control copies daemon_killed definitions disk_full \
-    disk_hangs large_state membership patience restart shutdown troubles validation two_nodes)
-TIMED_UNITS  = $(shell grep -lwE 'in_time|machine_may_be_busy' tests/unit/*/*.c)
-unit_program = $(patsubst tests/unit/%/,build/release/tests/unit-%,$(dir $(1)))
-ELECTIONS    = 100
-KILLS        = 50
-
-long_units    = $(LONG) build/release/tests/unit-groupmgr
-long_types    = $(LONG) $(LONG_PYTEST) $(IN_PAIRS) $(TYPE_TESTS)
-long_ansible  = $(LONG) $(LONG_PYTEST) tests/machines/test_ansible.py
-long_security = $(LONG) $(LONG_PYTEST) tests/system/security
-long_web      = $(LONG) $(LONG_PYTEST) $(WEB_TESTS)
-long_unit-times = $(foreach file,$(TIMED_UNITS),$(LONG) tests/tools/flaky $(call unit_program,$(file)) --jobs 1 \
-    --filter '$(basename $(notdir $(file)))/*' &&) true
-long_times    = $(LONG) HOLDFAST_TEST_PAIRS=all $(LONG_PYTEST) $(TIMED_TESTS)
-long_elections = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_ELECTIONS=$(ELECTIONS) \
-    $(LONG_PYTEST) -s $(call cluster_tests,elections)
-long_notifications = $(LONG) HOLDFAST_TEST_KILLS=$(KILLS) \
-    $(LONG_PYTEST) -s $(call cluster_tests,notifications)
-long_dll      = HOLDFAST_TEST_MODE=release HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_DLL=1 $(LONG_PYTEST) -m 'not quiet' \
-    $(call cluster_tests,clusapi_programs clusapi_sets notifications notifications_behind)
-long_docker   = $(LONG) HOLDFAST_NO_INSTALL=1 scripts/docker-engine \
-    $(LONG_PYTEST) tests/machines/types/test_container.py $(call cluster_tests,adopted)
-# These two take all other files, so that a new file needs no entry here.
-long_machines = $(LONG) $(LONG_PYTEST) tests/machines --ignore=tests/machines/types \
-    --ignore=tests/machines/test_ansible.py
-long_clusters = $(LONG) $(LONG_PYTEST) $(IN_PAIRS) tests/system \
-    $(addprefix --ignore=,$(TYPE_TESTS) $(WEB_TESTS) $(TIMED_TESTS) tests/system/security)
-
+# `make test-long [ONLY="suite ..."] [MATCH=expression]` runs the suites of tests/checks.toml. See
+# scripts/test-long --help.
 # Before test-long, these suites had targets of their own, and ONLY was test-ansible's expression.
 LONG_ALIASES := test-types test-security test-web test-times test-ansible notifications elections
 .PHONY: test-long $(LONG_ALIASES)
-test-long: SUITES = $(or $(ONLY),$(LONG_SUITES))
+test-long: SUITES = $(ONLY)
 $(LONG_ALIASES): SUITES = $(@:test-%=%)
 test-ansible: MATCH = $(ONLY)
 test-long $(LONG_ALIASES):
-	$(foreach suite,$(filter-out $(LONG_SUITES) docker,$(SUITES)), \
-	    $(error There is no suite $(suite). ONLY takes: $(LONG_SUITES) docker))
-	@scripts/deps --check $(if $(filter-out elections,$(SUITES)),--test-all)
-	@+$(SUBMAKE) MODE=release $(if $(filter-out units unit-times,$(SUITES)),clusters-build windows-build bench-failover-programs) \
-	    $(if $(filter units,$(SUITES)),build/release/tests/unit-groupmgr) \
-	    $(if $(filter unit-times,$(SUITES)),$(sort $(call unit_program,$(TIMED_UNITS))))
-	@failed=; $(foreach suite,$(SUITES),echo "The suite $(suite):"; $(long_$(suite)) || failed="$$failed $(suite)";) \
-	    [ -z "$$failed" ] || { echo "These suites failed:$$failed"; exit 1; }
+	@set -f; scripts/test-long $(if $(MATCH),--match='$(MATCH)') $(SUITES)
 
 # `make release-check [ONLY="step ..."]` and `make explore [MINUTES=30] [ONLY="step ..."]` run the
 # steps of tests/checks.toml. See scripts/release-check --help and scripts/explore --help.

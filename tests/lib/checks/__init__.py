@@ -1,1 +1,1 @@
-"""The release check and the search, which run the steps of tests/checks.toml."""
+"""The code that reads the steps of tests/checks.toml, and runs those of the gate and the search."""

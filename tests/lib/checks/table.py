@@ -33,6 +33,13 @@ class Step:
     fails_if: str = ""
     limit_minutes: float = 120
     takes_minutes: float = 1
+    build: str = "spellings"  # The cheapest target.
+    mode: str = "release"
+    row: str = "main"
+    after: list[str] = dataclasses.field(default_factory=list)
+    only_if: str = ""
+    leaves_out: list[str] = dataclasses.field(default_factory=list)
+    only_if_named: bool = False
 
     def __post_init__(self) -> None:
         self.run, self.cases = " ".join(self.run.split()), " ".join(self.cases.split())
@@ -55,7 +62,7 @@ class Table:
 
 
 def read_table(section: str) -> Table:
-    """Returns the steps of the section `gate` or `search`."""
+    """Returns the steps of a section, such as `gate`."""
     toml = tomllib.loads((TOP / TABLE).read_text())
 
     def need(name: str) -> Need:

@@ -38,7 +38,9 @@ def write(tree, name, text):
 @pytest.fixture
 def tree(tmp_path):
     for name in (FLAKY, "scripts/test", "pytest.ini", "tests/conftest.py", "tests/lib/safety.py",
-                 "tests/lib/results.py", "tests/tools/skips", "tests/skips.txt"):
+                 "tests/lib/results.py", "tests/tools/skips", "tests/skips.txt",
+                 "tests/checks.toml", "tests/lib/paths.py",
+                 *(path.relative_to(TOP) for path in TOP.glob("tests/lib/checks/*.py"))):
         write(tmp_path, name, (TOP / name).read_text())
     return tmp_path
 
@@ -175,7 +177,8 @@ done
     write(tree, "tests/tools/released", f"""#!/bin/sh
 case $* in --list) echo 2 ;; *--where*) echo /old ;; *) exit {release_status} ;; esac
 """)
-    write(tree, "scripts/guarantees", "#!/bin/sh\n")
+    for name in ("scripts/guarantees", "tests/tools/veto-table"):
+        write(tree, name, "#!/bin/sh\n")
     write(tree, "tests/tools/trials", f"#!/bin/sh\necho t >>runs; exit {trials_status}\n")
     for name in ("machines", "system/chaos", "system/security", "system/python", "system/packaging",
                  "fuzz/corpus/x"):
@@ -210,6 +213,41 @@ def test_ci_fails_for_a_broken_test_a_skipped_trial_and_a_clone_without_releases
     summary = done.stdout.partition("\nSummary:\n")[2]
     assert re.findall(r"(?m)^ *[\d:]+  FAILED  ([\w-]+)", summary) == [
         "last-release", "all-clusters", "trials"]
+
+
+def test_two_options_run_nothing(tree):
+    done = run(tree, "scripts/test", "--ci", "--list", **plant_steps(tree, ONCE))
+    assert done.returncode == 2 and not (tree / "runs").exists(), done.stdout
+
+
+def test_each_step_of_the_table_runs_in_its_row_and_order(tree):
+    variables = plant_steps(tree, ONCE)
+    write(tree, "tests/checks.toml", """
+        everyday.late = {run = "printf c >>runs", row = "other", after = ["failing"]}
+        everyday.waiting = {run = "until [ -e go ]; do sleep 0.05; done; printf a >>runs"}
+        everyday.failing = {run = "printf b >>runs; false | true; printf x >>runs"}
+        everyday.absent = {run = "printf x >>runs", only_if = "[ $CLUSTERS = debug ]"}
+        everyday.beside = {run = "touch go", row = "idle"}""")
+    done = run(tree, "scripts/test", **variables)
+    assert (done.returncode, runs(tree)) == (1, "abc"), done.stdout
+    assert done.stdout.endswith("steps: 3 passed, 0 flaky, 1 failed\n")
+    write(tree, "tests/checks.toml", 'everyday.late = {run = "true", after = ["misspelt"]}')
+    done = run(tree, "scripts/test", **variables)
+    assert done.returncode == 2 and "waits for misspelt" in done.stdout
+
+
+def test_a_suite_that_fails_does_not_keep_the_next_from_running(tree):
+    variables = plant_steps(tree, ONCE)
+    write(tree, "scripts/test-long", (TOP / "scripts/test-long").read_text())
+    write(tree, "tests/checks.toml", """
+        suite.failing = {run = "printf a >>runs; false"}
+        suite.matched = {run = "$PYTEST $CASES", cases = "tests/system/cluster"}
+        suite.named = {run = "printf c >>runs", only_if_named = true}""")
+    done = run(tree, "scripts/test-long", "--match=test_b or nothing", **variables)
+    assert (done.returncode, runs(tree)) == (1, "ab"), done.stdout
+    assert done.stdout.endswith("These suites failed: failing\n")
+    done = run(tree, "scripts/test-long", "named", **variables)
+    assert (done.returncode, runs(tree)) == (0, "abc"), done.stdout
 
 
 def test_ci_fails_and_names_a_skip_that_is_not_listed(tree):

@@ -32,8 +32,7 @@ def output(*command: str) -> str:
 @functools.cache
 def commands(runner: str) -> list[str]:
     if runner == "CI":
-        return [line.split("|", 3)[3].replace("not~long", "'not long'")
-                for line in output("scripts/test", "--list").splitlines()]
+        return [line.split("|", 3)[3] for line in output("scripts/test", "--list").splitlines()]
     return [f"{step.run.replace('$MARKS', step.marks)} {step.cases or step.parts}"
             for step in read_table(runner).steps]
 
@@ -124,12 +123,13 @@ def test_the_gate_draws_no_seed() -> None:
 
 @pytest.mark.parametrize("alias", ALIASES)
 def test_an_older_name_runs_its_suite(alias: str) -> None:
-    assert "-m pytest" in recipe(alias)
+    assert "-m pytest" in output("scripts/test-long", "--list", ALIASES[alias])
+    assert recipe(alias).endswith(f" {ALIASES[alias]}\n")
     assert recipe(alias) == recipe("test-long", f"ONLY={ALIASES[alias]}")
 
 
 def test_only_is_still_an_expression_for_test_ansible() -> None:
-    assert "-k 'a or b'" in recipe("test-ansible", "ONLY=a or b")
+    assert "--match='a or b' ansible" in recipe("test-ansible", "ONLY=a or b")
 
 
 def test_help_has_a_dozen_targets_and_the_manual_has_the_other_tests() -> None:
