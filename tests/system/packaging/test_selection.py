@@ -12,8 +12,9 @@ import pytest
 from checks.table import read_table
 from paths import TOP
 
-# Programs that test nothing themselves, and one whose figures are goals rather than promises.
-NO_TEST_PROGRAMS = {"tests/tools/flaky", "tests/tools/storage-lab", "tests/bench/bench"}
+# Programs that test nothing themselves, and those whose figures are goals rather than promises.
+NO_TEST_PROGRAMS = {"tests/tools/flaky", "tests/tools/storage-lab", "tests/bench/bench",
+                    "tests/bench/bench-first-result"}
 MARKS = ("long", "docker", "explore", "quiet")
 UNLESS_NAMED = set(re.findall(r"norecursedirs = (.*)", (TOP / "pytest.ini").read_text())[0].split())
 ALIASES = {"test-types": "types", "test-security": "security", "test-web": "web",
