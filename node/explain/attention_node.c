@@ -344,12 +344,11 @@ static void check_lease_outlasts_fork(const struct finder *f, const struct membe
 {
     if (n->life.lease_ms == 0 || m->fork_cost.stall_ms <= n->life.lease_ms)
         return;
-    const char *rest = arena_printf(
-        f->a,
-        " could lose its lease of %s after a snapshot: page faults in the daemon's %" PRIu64
-        " MiB could then stall it for up to %s",
-        text_duration(f->a, n->life.lease_ms), m->fork_cost.bytes >> 20,
-        text_duration(f->a, m->fork_cost.stall_ms));
+    const char *rest =
+        arena_printf(f->a,
+                     " could lose its lease of %" PRIu32 " ms after a snapshot: page faults in the "
+                     "daemon's %" PRIu64 " MiB could then stall it for up to %" PRIu64 " ms",
+                     n->life.lease_ms, m->fork_cost.bytes >> 20, m->fork_cost.stall_ms);
 
     add_node_warning(f, ATTENTION_LEASE_SHORT, m, rest)->advice =
         arena_printf(f->a,

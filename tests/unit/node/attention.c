@@ -189,7 +189,8 @@ Test(attention, a_lease_must_outlast_the_page_faults_after_a_fork)
     t.members[0].fork_cost = (struct fork_cost){.bytes = 200 << 20, .stall_ms = 400};
     care_expect_keys(&t, "");
     t.members[0].fork_cost.stall_ms = 1200;
-    expect_advice("lease-short:1", "200 MiB could then stall it for up to 1.2 s", "at least 2000");
+    expect_advice("lease-short:1", "200 MiB could then stall it for up to 1200 ms",
+                  "at least 2000");
     care_node(&t, A)->life.lease_ms = 2000;
     care_expect_keys(&t, "");
 }
