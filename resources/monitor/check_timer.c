@@ -12,6 +12,10 @@
  * process together with its other work (net/housekeeping.h). */
 enum { LONG_STEP_MS = 250, SHORT_STEP_MS = 50, STEPS_PER_INTERVAL_MIN = 20 };
 
+/* A batch fires in slices. The checks of one slice that answer at once then end before the next
+ * begins, so their time limits do not fill libuv's heap, and their memory is still in the cache. */
+enum { SLICE_TIMERS_MAX = 16 };
+
 /* The timers that are due at one time. A batch is in the table from its first timer until it fires
  * or has none left. */
 struct check_batch {
@@ -32,15 +36,21 @@ static void on_batch_due(uv_timer_t *handle)
 {
     struct check_batch *batch = handle->data;
 
-    /* A callback may start a timer without a delay. That must not join this batch, or the loop
-     * below might never end. */
-    HASH_DEL(batch->all->batches, batch);
+    /* A callback may start a timer without a delay. That must not join this batch, or the batch
+     * might never end. */
+    if (!batch->is_firing)
+        HASH_DEL(batch->all->batches, batch);
     batch->is_firing = true;
-    for (struct check_timer *t; (t = batch->timers) != NULL;) {
+    for (unsigned fired = 0; fired < SLICE_TIMERS_MAX && batch->timers != NULL; fired++) {
+        struct check_timer *t = batch->timers;
+
         check_timer_stop(t);
         t->due(t->data);
     }
-    uv_close((uv_handle_t *)&batch->handle, on_batch_closed);
+    if (batch->timers != NULL)
+        uv_timer_start(&batch->handle, on_batch_due, 0, 0);
+    else
+        uv_close((uv_handle_t *)&batch->handle, on_batch_closed);
 }
 
 static struct check_batch *find_or_add_batch(struct check_timers *all, uint64_t due_ms)

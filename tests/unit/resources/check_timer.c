@@ -110,3 +110,15 @@ Test(check_timer, a_callback_may_stop_or_restart_a_timer_that_is_due_with_it)
     cr_assert_eq(s.calls, 1);
     teardown(&s);
 }
+
+Test(check_timer, a_batch_of_many_slices_fires_each_timer_once)
+{
+    struct story s;
+
+    setup(&s);
+    for (unsigned i = 0; i < TIMERS; i++)
+        check_timer_start(&s.timers[i], count_call, 0);
+    uv_run(&s.loop, UV_RUN_DEFAULT);
+    cr_assert_eq(s.calls, TIMERS);
+    teardown(&s);
+}
