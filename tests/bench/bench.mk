@@ -45,6 +45,15 @@ bench-snapshots:
 	@HOLDFAST_TEST_MODE=release HOLDFAST_TEST_LONG=1 HOLDFAST_TEST_STATE_MB=256 $(PYTEST) -s \
 	    -k the_largest_state tests/system/cluster/test_large_state.py
 
+# `make bench-growth`: the CPU time of a large drain, an idle owner and a forecast, checked.
+# HOLDFAST_RELEASED= a checkout of the last release that was built with the same flags. ARGS= what
+# else tests/bench/bench-growth takes.
+.PHONY: bench-growth
+bench-growth:
+	@scripts/deps --check --test-all
+	@+$(SUBMAKE) MODE=release build build/release/tests/bench/groupmgr
+	@HOLDFAST_TEST_MODE=release tests/bench/bench-growth $(ARGS)
+
 # `make bench-processes`: a thousand processes on one node, their start and idle cost, checked.
 .PHONY: bench-processes
 bench-processes:
