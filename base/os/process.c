@@ -1,10 +1,7 @@
 #include "base/os/process.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -48,40 +45,4 @@ bool process_get_exe_directory(char ret[PATH_MAX])
 
     ret[slash != NULL ? slash - ret : 0] = '\0';
     return slash != NULL;
-}
-
-int process_spawn(const struct process_plan *plan, pid_t *ret)
-{
-    const char *const name[] = {plan->path, NULL};
-    const char *const *argv = plan->arguments != NULL ? plan->arguments : name;
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attributes;
-    short flags = POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF;
-    sigset_t none, all;
-
-    if (plan->own_group)
-        flags |= POSIX_SPAWN_SETPGROUP;
-    if (plan->own_session)
-        flags |= POSIX_SPAWN_SETSID;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setflags(&attributes, flags);
-    posix_spawn_file_actions_init(&files);
-    if (plan->input >= 0)
-        posix_spawn_file_actions_adddup2(&files, plan->input, STDIN_FILENO);
-    else
-        posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    if (plan->output >= 0)
-        posix_spawn_file_actions_adddup2(&files, plan->output, STDOUT_FILENO);
-    if (plan->output >= 0 && !plan->keeps_stderr)
-        posix_spawn_file_actions_adddup2(&files, plan->output, STDERR_FILENO);
-    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    int error = posix_spawnp(ret, plan->path, &files, &attributes, (char *const *)(uintptr_t)argv,
-                             plan->environment != NULL ? plan->environment : environ);
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attributes);
-    return error;
 }

@@ -1,4 +1,4 @@
-/* Inspects processes through /proc, and starts programs without an event loop. Any thread. */
+/* Inspects processes through /proc. Any thread. */
 #ifndef HOLDFAST_BASE_OS_PROCESS_H
 #define HOLDFAST_BASE_OS_PROCESS_H
 
@@ -22,19 +22,5 @@ bool process_read_stat_file(const char *path, struct process_stat *ret);
 
 /* Get the directory of this program, without a final slash. On failure `ret` is empty. */
 bool process_get_exe_directory(char ret[PATH_MAX]);
-
-struct process_plan {
-    const char *path;             /* A name without a slash is searched in PATH. */
-    const char *const *arguments; /* argv, with argv[0] and a final NULL. NULL: no arguments. */
-    char *const *environment;     /* NULL: inherit this process's environment. */
-    int input;                    /* -1: /dev/null. */
-    int output;                   /* Descriptor for stdout and stderr; -1: inherit both. */
-    bool keeps_stderr;            /* Redirect only stdout to `output`, not stderr. */
-    bool own_group, own_session;  /* New process group, or new session; not both. */
-};
-
-/* Start a program with no signal blocked or ignored, and no other descriptors. The caller reaps it.
- * Returns 0 or an errno. */
-int process_spawn(const struct process_plan *plan, pid_t *ret);
 
 #endif

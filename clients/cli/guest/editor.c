@@ -3,13 +3,13 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/file.h"
 #include "base/os/process.h"
+#include "base/os/spawn.h"
 #include "clients/cli/call/connect.h"
 #include "clients/cli/guest/private.h"
 
@@ -46,24 +46,23 @@ int draft_create(struct cli *cli, const char *text, struct draft *ret)
 static bool run_editor(struct cli *cli, const char *editor, const char *path)
 {
     const char *script = arena_printf(&cli->arena, "trap : INT QUIT; %s \"$1\"", editor);
-    const struct process_plan plan = {
+    const struct spawn_plan plan = {
         .path = "/bin/sh",
-        .arguments = (const char *const[]){"sh", "-c", script, "sh", path, NULL},
-        .input = cli->io->in != NULL ? fileno(cli->io->in) : -1,
+        .argv = (const char *const[]){"sh", "-c", script, "sh", path, NULL},
+        .input = cli->io->in != NULL ? fileno(cli->io->in) : SPAWN_NULL,
         /* With --json, standard output has only the result. */
-        .output = cli_has(cli, OPTION_JSON) ? STDERR_FILENO : -1};
+        .output = cli_has(cli, OPTION_JSON) ? STDERR_FILENO : SPAWN_INHERIT,
+        .closes_others = true,
+        .limit_ms = SPAWN_FOREVER};
     struct sigaction ignore = {.sa_handler = SIG_IGN}, on_interrupt, on_quit;
-    int status = -1;
-    pid_t pid;
+    struct spawn shell;
 
     sigaction(SIGINT, &ignore, &on_interrupt);
     sigaction(SIGQUIT, &ignore, &on_quit);
-    if (process_spawn(&plan, &pid) == 0)
-        while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-            continue;
+    bool has_succeeded = spawn_run(&shell, &plan);
     sigaction(SIGINT, &on_interrupt, NULL);
     sigaction(SIGQUIT, &on_quit, NULL);
-    return status == 0;
+    return has_succeeded;
 }
 
 int draft_edit(struct cli *cli, const struct draft *d)

@@ -1,7 +1,6 @@
 /* Fetches each node's report data, through the contacted daemon or from `holdfastd --report`. */
-#include <signal.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
+#include <sys/param.h>
 #include <sysexits.h>
 #include <unistd.h>
 
@@ -11,6 +10,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/os/process.h"
+#include "base/os/spawn.h"
 #include "base/text.h"
 #include "clients/cli/report/private.h"
 #include "clients/definition/remote.h"
@@ -238,37 +238,24 @@ static bool write_collector_request(const struct bug_report *r, int fd)
     return written;
 }
 
-/* Wait for `holdfastd --report`, and return its exit status or -1. At the deadline, kill the
- * process but do not reap it: it may hang even after SIGKILL. */
-static int await_collector(pid_t pid, uint64_t deadline_ms)
-{
-    int status = -1;
-
-    while (waitpid(pid, &status, WNOHANG) == 0) {
-        if (clock_boot_ms() >= deadline_ms) {
-            kill(pid, SIGKILL);
-            return -1;
-        }
-        sleep_ms(POLL_MS);
-    }
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
-
 uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const char *config)
 {
     int input = memfd_create("request", MFD_CLOEXEC), output = memfd_create("part", MFD_CLOEXEC);
-    const char *const argv[] = {holdfastd, "--report", "--config", config, NULL};
-    const struct process_plan plan = {.path = holdfastd,
-                                      .arguments = argv,
-                                      .input = input,
-                                      .output = output,
-                                      .keeps_stderr = true};
+    uint64_t now_ms = clock_boot_ms(), left_ms = r->deadline_ms - MIN(r->deadline_ms, now_ms);
+    const struct spawn_plan plan = {
+        .argv = (const char *const[]){holdfastd, "--report", "--config", config, NULL},
+        .input = spawn_fd(input),
+        .output = output,
+        .closes_others = true,
+        .limit_ms = (uint32_t)MIN(left_ms, SPAWN_FOREVER),
+        .give_up_ms = SPAWN_DYING_MS};
     struct bytes part = BYTES_INIT;
-    pid_t pid = 0;
+    struct spawn collector = {0};
     bool started = input >= 0 && output >= 0 && write_collector_request(r, input) &&
-                   process_spawn(&plan, &pid) == 0;
-    int status = started ? await_collector(pid, r->deadline_ms) : -1;
-    uint32_t code = status == EX_NOPERM ? ERROR_ACCESS_DENIED : ERROR_GEN_FAILURE;
+                   spawn_start(&collector, &plan) == 0;
+
+    spawn_wait(&collector, SPAWN_FOREVER);
+    uint32_t code = collector.status == EX_NOPERM ? ERROR_ACCESS_DENIED : ERROR_GEN_FAILURE;
 
     if (started && lseek(output, 0, SEEK_SET) == 0)
         file_load_fd(output, REPORT_PART_BYTES_MAX, &part);

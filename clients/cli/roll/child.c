@@ -5,10 +5,8 @@
  * which adopts such processes, and terminates them when the roll stops or is killed. It leaves
  * alone what a finished command has left behind, such as ssh's ControlMaster. A process group would
  * not do: the command must stay in the terminal's foreground. */
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -18,7 +16,7 @@
 
 enum { SUBREAPER_STOP_MS = 6000 }; /* After SIGTERM, the subreaper exits within about this time. */
 enum { GRACE_MS = 5000, STOP_MS = 2 * SUBREAPER_STOP_MS, STOP_POLL_MS = 20 };
-enum { STATUS_NOT_RUN = 127, STATUS_SIGNALLED = 128 };
+enum { STATUS_SIGNALLED = 128 };
 
 static bool program_exists(struct arena *a, const char *name)
 {
@@ -116,34 +114,16 @@ static const char *describe_command(struct roll *r, const struct value *node)
     return words != NULL ? text : NULL;
 }
 
-static int shell_exit_status(int status)
-{
-    return WIFEXITED(status) ? WEXITSTATUS(status) : STATUS_SIGNALLED + WTERMSIG(status);
-}
-
-/* Reap the child processes that have exited, and return whether any child is left. */
-static bool reap_children(pid_t command, int *ret_status)
-{
-    int status;
-    pid_t pid;
-
-    while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
-        if (pid == command)
-            *ret_status = shell_exit_status(status);
-    return pid == 0;
-}
-
 static void terminate_descendants(void)
 {
     uint64_t begun_ms = clock_boot_ms();
     struct tree tree = {0};
-    int unused;
 
     tree_collect(&tree, getpid(), NULL, 0);
     for (size_t i = 0; i < tree.count; i++)
         if (tree.processes[i].below)
             kill(tree.processes[i].pid, SIGTERM);
-    while (reap_children(0, &unused) && clock_boot_ms() - begun_ms < SUBREAPER_STOP_MS) {
+    while (spawn_reap_all(NULL) && clock_boot_ms() - begun_ms < SUBREAPER_STOP_MS) {
         if (clock_boot_ms() - begun_ms >= GRACE_MS)
             tree_kill(&tree, getpid(), NULL, 0);
         sleep_ms(STOP_POLL_MS);
@@ -151,94 +131,87 @@ static void terminate_descendants(void)
     tree_release(&tree);
 }
 
-static void die_with_parent(pid_t parent)
+static const char *unblock_signals(void *signals)
 {
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
-        _exit(STATUS_NOT_RUN);
+    sigprocmask(SIG_UNBLOCK, signals, NULL);
+    return NULL;
 }
 
-/* Run `program` in a new child of this process, which `parent` has just forked. Exits with the
- * program's status. `signals` are blocked; they and SIGTERM stop the program. */
-static _Noreturn void subreaper_run(pid_t parent, const sigset_t *signals, const char *program,
-                                    char *const words[])
+/* Run `program` in a new child of this process, and return its status. `signals` are blocked; they
+ * and SIGTERM stop the program. */
+static int subreaper_run(const sigset_t *signals, const char *program, char *const words[])
 {
     sigset_t awaited = *signals;
-    pid_t subreaper = getpid();
-    int status = -1;
+    const struct spawn_plan plan = {.argv = (const char *const *)words,
+                                    .path = program,
+                                    .keeps_signals = true,
+                                    .prepare = unblock_signals,
+                                    .data = &awaited,
+                                    .parent_death_signal = SIGTERM,
+                                    .limit_ms = SPAWN_FOREVER};
+    struct spawn command;
 
     sigaddset(&awaited, SIGTERM);
     sigaddset(&awaited, SIGCHLD);
     sigprocmask(SIG_BLOCK, &awaited, NULL);
-    die_with_parent(parent);
     prctl(PR_SET_CHILD_SUBREAPER, 1);
-    pid_t command = fork();
-    if (command == 0) {
-        die_with_parent(subreaper);
-        sigprocmask(SIG_UNBLOCK, &awaited, NULL);
-        execvp(program, words);
-    }
-    if (command <= 0) {
-        perror(program);
-        _exit(STATUS_NOT_RUN);
-    }
-    while (status < 0) {
+    spawn_start(&command, &plan);
+    while (command.pid != 0) {
         int caught = sigwaitinfo(&awaited, NULL);
 
         if (caught > 0 && caught != SIGCHLD) {
             terminate_descendants();
-            _exit(STATUS_SIGNALLED + caught);
+            return STATUS_SIGNALLED + caught;
         }
-        reap_children(command, &status);
+        spawn_reap_all(&command);
     }
-    _exit(status);
+    if (command.error != 0)
+        fprintf(stderr, "%s: %s\n", program, strerror(command.error));
+    return spawn_shell_status(&command);
 }
 
 static bool start_child(struct roll *r, const struct value *node)
 {
     struct roll_process *p = r->data;
     char **words = expand_command(r, node);
-    pid_t parent = getpid();
+    const struct spawn_plan plan = {.output = cli_has(roll_cli(r), OPTION_JSON) ? STDERR_FILENO
+                                                                                : SPAWN_INHERIT,
+                                    .parent_death_signal = SIGTERM,
+                                    .limit_ms = SPAWN_FOREVER,
+                                    .give_up_ms = STOP_MS};
 
     if (words == NULL)
         return false;
     signal(SIGCHLD, SIG_DFL); /* An ignored SIGCHLD would lose the exit status. */
-    pid_t pid = fork();
-    if (pid < 0)
+    if (spawn_fork(&p->child, &plan)) {
+        setenv("HOLDFAST_ROLL_NODE", value_text(node, "name"), 1);
+        setenv("HOLDFAST_ROLL_ADDRESS", node_host(&r->poll, node), 1);
+        _exit(subreaper_run(&p->signals, roll_cli(r)->rest[0], words));
+    }
+    if (p->child.error != 0)
         return roll_set_blocker(
             r, (struct roll_blocker){
                    BLOCKER_FATAL, "command-failed", r->record.node.name,
-                   arena_printf(&r->poll, "the command cannot start: %s", strerror(errno)), NULL});
-    p->child = pid;
-    if (pid > 0)
-        return true;
-    if (cli_has(roll_cli(r), OPTION_JSON))
-        dup2(STDERR_FILENO, STDOUT_FILENO);
-    setenv("HOLDFAST_ROLL_NODE", value_text(node, "name"), 1);
-    setenv("HOLDFAST_ROLL_ADDRESS", node_host(&r->poll, node), 1);
-    subreaper_run(parent, &p->signals, roll_cli(r)->rest[0], words);
+                   arena_printf(&r->poll, "the command cannot start: %s", strerror(p->child.error)),
+                   NULL});
+    return true;
 }
 
 static int poll_child(struct roll *r)
 {
     struct roll_process *p = r->data;
-    int status;
 
-    if (waitpid(p->child, &status, WNOHANG) != p->child)
-        return -1;
-    p->child = 0;
-    return shell_exit_status(status);
+    return p->child.pid != 0 && spawn_poll(&p->child, 0) ? spawn_shell_status(&p->child) : -1;
 }
 
 static void stop_child(struct roll *r)
 {
-    static const int signals[] = {SIGTERM, SIGKILL};
-    const struct roll_process *p = r->data;
+    struct roll_process *p = r->data;
 
-    for (unsigned i = 0; i < 2 && p->child != 0; i++) {
-        kill(p->child, signals[i]);
-        for (unsigned ms = 0; ms < STOP_MS && poll_child(r) < 0; ms += STOP_POLL_MS)
-            sleep_ms(STOP_POLL_MS);
-    }
+    if (p->child.pid != 0)
+        kill(p->child.pid, SIGTERM);
+    spawn_wait(&p->child, STOP_MS);
+    spawn_stop(&p->child);
 }
 
 const struct roll_command roll_child_command = {describe_command, start_child, poll_child,

@@ -3,8 +3,8 @@
 #define HOLDFAST_CLIENTS_CLI_ROLL_COMMAND_H
 
 #include <signal.h>
-#include <sys/types.h>
 
+#include "base/os/spawn.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/routines/roll/roll.h"
@@ -12,8 +12,8 @@
 /* The `data` of the struct roll. */
 struct roll_process {
     struct cli *cli;
-    sigset_t signals; /* Blocked signals that stop the rolling restart. */
-    pid_t child;      /* The subreaper of the running command, or 0. */
+    sigset_t signals;   /* Blocked signals that stop the rolling restart. */
+    struct spawn child; /* The subreaper of the running command. */
 };
 
 static inline struct cli *roll_cli(const struct roll *r)

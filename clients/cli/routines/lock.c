@@ -6,18 +6,17 @@
  * once it has ended (groupmgr/locks.h), so an answer for its id proves that it has lasted, however
  * long the cluster was silent before. */
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
+#include "base/os/spawn.h"
 #include "base/os/tree.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/connect.h"
@@ -36,8 +35,6 @@ enum {
     STARTING_POLL_MS = 50,
     KEEP_LEVEL_MIN = 7, /* The functional level of --keep. */
     STATUS_NOT_EXECUTABLE = 126,
-    STATUS_NOT_RUN = 127,
-    STATUS_SIGNALLED = 128,
 };
 
 struct held_lock {
@@ -59,9 +56,7 @@ struct held_lock {
 
 /* The command and its descendants. */
 struct job {
-    pid_t command; /* The command's process id; 0 once it has exited. */
-    int status;    /* The command's exit status, from waitpid(). */
-    int exec_pipe; /* Gets a byte if the exec fails, which no status proves; -1: no fork either. */
+    struct spawn command;
     /* Children that this process had before the command, such as the reader of a shell's `>(...)`.
      * They may wait for this process to exit. */
     pid_t *inherited;
@@ -401,56 +396,22 @@ static bool release_lock(struct held_lock *h, bool has_run, bool has_succeeded,
     return !h->was_lost && (o.code == 0 || (was_in_time && !can_abandon));
 }
 
-/* Become the user's command. It gets SIGTERM if `parent` dies, so it never runs unlocked. */
-static _Noreturn void command_exec(const struct cli *cli, const sigset_t *mask, pid_t parent,
-                                   int exec_pipe)
+static const char *restore_signal_mask(void *mask)
 {
     sigprocmask(SIG_SETMASK, mask, NULL);
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == parent)
-        execvp(cli->rest[0], (char *const *)cli->rest);
-    int error = errno;
-
-    while (write(exec_pipe, "", 1) < 0 && errno == EINTR)
-        continue;
-    fprintf(stderr, "holdfast: cannot run %s: %s\n", cli->rest[0], strerror(error));
-    _exit(error == ENOENT ? STATUS_NOT_RUN : STATUS_NOT_EXECUTABLE);
+    return NULL;
 }
 
-/* Start the user's command. Returns 0 or an errno value. */
-static int job_start(struct job *j, const struct cli *cli, const sigset_t *mask)
+/* Start the user's command. It gets SIGTERM if this process dies, so it never runs unlocked.
+ * Returns 0 or an errno value. */
+static int job_start(struct job *j, const struct cli *cli, sigset_t *mask)
 {
-    pid_t parent = getpid();
-    int ends[2];
-
-    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
-        return errno;
-    pid_t pid = fork();
-    int error = errno;
-
-    if (pid == 0)
-        command_exec(cli, mask, parent, ends[1]);
-    close(ends[1]);
-    if (pid < 0) {
-        close(ends[0]);
-        return error;
-    }
-    j->command = pid;
-    j->exec_pipe = ends[0];
-    return 0;
-}
-
-/* Release a job that has exited, and return whether its command was executed at all. */
-static bool job_finish(struct job *j)
-{
-    char byte;
-
-    tree_release(&j->tree);
-    if (j->exec_pipe < 0)
-        return false;
-    bool has_run = read(j->exec_pipe, &byte, 1) != 1;
-
-    close(j->exec_pipe);
-    return has_run;
+    return spawn_start(&j->command, &(struct spawn_plan){.argv = (const char *const *)cli->rest,
+                                                         .keeps_signals = true,
+                                                         .prepare = restore_signal_mask,
+                                                         .data = mask,
+                                                         .parent_death_signal = SIGTERM,
+                                                         .limit_ms = SPAWN_FOREVER});
 }
 
 static size_t job_list_processes(struct job *j)
@@ -461,7 +422,7 @@ static size_t job_list_processes(struct job *j)
 /* Become the parent of the command's orphans, so that none of them goes unnoticed. */
 static void job_init(struct job *j, struct arena *a)
 {
-    *j = (struct job){.status = W_EXITCODE(STATUS_NOT_RUN, 0), .exec_pipe = -1};
+    *j = (struct job){0};
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     j->inherited = arena_alloc(a, (job_list_processes(j) + 1) * sizeof *j->inherited);
     for (size_t i = 0; i < j->tree.count; i++)
@@ -472,32 +433,24 @@ static void job_init(struct job *j, struct arena *a)
 /* Reap the children that have exited, and return whether a process of the job is left. */
 static bool job_reap(struct job *j)
 {
-    int status;
-    pid_t pid;
-
-    while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
-        if (pid == j->command) {
-            j->command = 0;
-            j->status = status;
-        }
-    }
-    return pid == 0 && (j->command != 0 || j->inherited_count == 0 || job_list_processes(j) > 0);
+    return spawn_reap_all(&j->command) &&
+           (j->command.pid != 0 || j->inherited_count == 0 || job_list_processes(j) > 0);
 }
 
 static void job_signal(struct job *j, int signal_number)
 {
     job_list_processes(j);
-    if (j->command != 0)
-        kill(j->command, signal_number);
+    if (j->command.pid != 0)
+        kill(j->command.pid, signal_number);
     for (size_t i = 0; i < j->tree.count; i++)
-        if (j->tree.processes[i].below && j->tree.processes[i].pid != j->command)
+        if (j->tree.processes[i].below && j->tree.processes[i].pid != j->command.pid)
             kill(j->tree.processes[i].pid, signal_number);
 }
 
 /* Warn of a process that outlives the command. Returns false if there is none. */
 static bool warn_of_orphans(const struct held_lock *h, struct job *j, struct arena *a)
 {
-    if (j->command != 0 || job_list_processes(j) == 0)
+    if (j->command.pid != 0 || job_list_processes(j) == 0)
         return false;
     const struct tree_process *p = j->tree.processes;
 
@@ -520,7 +473,7 @@ static void renew_lock_until_job_exits(struct held_lock *h, struct job *j, const
     bool has_warned = false;
 
     next_ms = h->end_ms < next_ms ? h->end_ms : next_ms;
-    while (job_reap(j) && (j->command != 0 || next_ms != UINT64_MAX)) {
+    while (job_reap(j) && (j->command.pid != 0 || next_ms != UINT64_MAX)) {
         uint64_t now_ms = clock_boot_ms(), ms = next_ms > now_ms ? next_ms - now_ms : 0;
         const struct timespec pause = {0, (long)(ms < GLANCE_MS ? ms : GLANCE_MS) * 1000000};
         siginfo_t info;
@@ -568,19 +521,22 @@ static int run_command_under_lock(struct held_lock *h)
     else
         print_warning(h, &cli->arena,
                       arena_printf(&cli->arena, "cannot fork: %s", strerror(error)));
-    bool has_run = job_finish(&job);
-    bool has_lasted = release_lock(h, has_run, job.status == 0, patience_ms);
+    int status = spawn_shell_status(&job.command);
+
+    if (error == 0 && job.command.error != 0) {
+        fprintf(stderr, "holdfast: cannot run %s: %s\n", cli->rest[0], strerror(job.command.error));
+        status = job.command.error == ENOENT ? SPAWN_NOT_RUN : STATUS_NOT_EXECUTABLE;
+    }
+    tree_release(&job.tree);
+    bool has_lasted = release_lock(h, job.command.error == 0, status == 0, patience_ms);
 
     while (sigtimedwait(&signals, NULL, &(struct timespec){0}) > 0)
         continue;
     sigprocmask(SIG_SETMASK, &before, NULL);
     /* Die of SIGINT as the command did: only then does a calling shell script abort on Ctrl-C. */
-    if (WIFSIGNALED(job.status) && WTERMSIG(job.status) == SIGINT)
+    if (job.command.signal == SIGINT)
         raise(SIGINT);
-    if (job.status == 0 && !has_lasted)
-        return CLI_FAILED;
-    return WIFEXITED(job.status) ? WEXITSTATUS(job.status)
-                                 : STATUS_SIGNALLED + WTERMSIG(job.status);
+    return status == 0 && !has_lasted ? CLI_FAILED : status;
 }
 
 /* ------------------------------------------------------------------ the verbs */

@@ -28,6 +28,7 @@
 
 #include <sys/types.h>
 
+#include "base/os/spawn.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/setup/enroll.h"
 
@@ -72,7 +73,8 @@ struct join {
     int lock, monitor_lock; /* Descriptors of the locks held, or -1. */
     const char *set_aside;  /* Folder with its old content; NULL: none. */
 
-    pid_t child; /* The daemon that this command started; 0: none. */
+    struct spawn child; /* The daemon that this command started. */
+    bool has_child;     /* It was started, and its exit has not been reported. */
     bool systemd;
     bool enabled;           /* This command enabled the unit. */
     int64_t log_from;       /* Where this start's log begins: Unix time in s, or file offset. */

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -15,6 +14,7 @@
 #include "base/file.h"
 #include "base/format/config_text.h"
 #include "base/os/process.h"
+#include "base/os/spawn.h"
 #include "base/text.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/join.h"
@@ -28,31 +28,21 @@ enum { SEEDS_BYTES_MAX = 185 }; /* A line of the file has at most 198 bytes. */
 
 int join_run(struct arena *a, char *const argv[], const char **ret_output)
 {
-    struct bytes output = BYTES_INIT;
-    int ends[2], status;
-    pid_t pid;
-
-    *ret_output = "";
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return -1;
     /* The program shares standard input, so that systemctl can ask for a password. */
-    const struct process_plan plan = {.path = argv[0],
-                                      .arguments = (const char *const *)argv,
-                                      .input = STDIN_FILENO,
-                                      .output = ends[1]};
-    int error = process_spawn(&plan, &pid);
-    close(ends[1]);
-    file_load_fd(ends[0], SIZE_MAX, &output);
-    close(ends[0]);
-    while (output.len > 0 && output.data[output.len - 1] == '\n')
-        output.len--;
-    *ret_output = arena_strndup(a, (const char *)output.data, output.len);
-    bytes_release(&output);
-    if (error != 0)
-        return -1;
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        continue;
-    return WIFEXITED(status) && WEXITSTATUS(status) != 127 ? WEXITSTATUS(status) : -1;
+    const struct spawn_plan plan = {.argv = (const char *const *)argv,
+                                    .output = SPAWN_PIPE,
+                                    .errors = SPAWN_TO_OUTPUT,
+                                    .closes_others = true,
+                                    .output_bytes_max = SIZE_MAX,
+                                    .limit_ms = SPAWN_FOREVER};
+    struct spawn s;
+
+    spawn_run(&s, &plan);
+    while (s.output.len > 0 && s.output.data[s.output.len - 1] == '\n')
+        s.output.len--;
+    *ret_output = arena_strndup(a, spawn_output(&s), s.output.len);
+    spawn_release(&s);
+    return s.status != SPAWN_NOT_RUN ? s.status : -1;
 }
 
 /* Find holdfastd beside this program (after `make`), in the sbin folder (after `make install`) or

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -74,18 +73,19 @@ static const char *log_of(const struct join *j)
 static int start_program(struct join *j)
 {
     const char *const argv[] = {j->holdfastd, "--config", j->config, NULL};
-    int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
     int log = open(log_of(j), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
-    const struct process_plan plan = {.path = j->holdfastd,
-                                      .arguments = argv,
-                                      .input = null,
-                                      .output = log >= 0 ? log : null,
-                                      .own_session = true};
-    int error = process_spawn(&plan, &j->child);
+    const struct spawn_plan plan = {.argv = argv,
+                                    .input = SPAWN_NULL,
+                                    .output = log >= 0 ? spawn_fd(log) : SPAWN_NULL,
+                                    .errors = SPAWN_TO_OUTPUT,
+                                    .closes_others = true,
+                                    .group = SPAWN_OWN_SESSION,
+                                    .limit_ms = SPAWN_FOREVER};
 
-    close(null);
+    spawn_start(&j->child, &plan);
     close(log);
-    return error;
+    j->has_child = spawn_await_start(&j->child) == 0;
+    return j->child.error;
 }
 
 const char *join_last_words(struct join *j)
@@ -99,7 +99,7 @@ const char *join_last_words(struct join *j)
                           (char *)log_of(j), NULL};
     const char *output = "", *words = "";
 
-    if ((j->systemd || j->child != 0) && join_run(&a, j->systemd ? journal : file, &output) != 0)
+    if ((j->systemd || j->has_child) && join_run(&a, j->systemd ? journal : file, &output) != 0)
         output = "";
     while (*output != '\0') {
         size_t len = strcspn(output, "\n");
@@ -160,15 +160,12 @@ static void report_exit(struct join *j, int exit_status)
 
 bool join_has_ended(struct join *j)
 {
-    int status = 0;
-
     if (j->running)
         return former_has_ended(j);
-    if (j->systemd ? !unit_has_failed(j)
-                   : j->child <= 0 || waitpid(j->child, &status, WNOHANG) != j->child)
+    if (j->systemd ? !unit_has_failed(j) : !j->has_child || !spawn_poll(&j->child, 0))
         return false;
-    report_exit(j, WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
-    j->child = 0;
+    report_exit(j, spawn_shell_status(&j->child));
+    j->has_child = false;
     return true;
 }
 
@@ -203,7 +200,6 @@ int join_start(struct join *j)
 
 void join_stop(struct join *j)
 {
-    uint64_t until_ms = clock_boot_ms() + STOPPED_MS;
     const char *output;
 
     if (j->systemd) {
@@ -211,11 +207,9 @@ void join_stop(struct join *j)
         if (j->enabled)
             systemctl(j, "disable", NULL, &output);
     }
-    if (j->child <= 0)
-        return;
-    kill(j->child, SIGTERM);
-    while (waitpid(j->child, NULL, WNOHANG) == 0 && clock_boot_ms() < until_ms)
-        sleep_ms(POLL_MS);
+    if (j->child.pid != 0)
+        kill(j->child.pid, SIGTERM);
+    spawn_wait(&j->child, STOPPED_MS);
 }
 
 /* Report why the node is not up yet: holdfastd goes on trying, perhaps for ever. */

@@ -127,12 +127,12 @@ static void read_keys(struct live *l)
 static bool read_worker_message(struct live *l, unsigned which)
 {
     struct query_worker *a = &l->workers[which];
+    bool has_news = query_worker_read(a);
 
-    if (!query_worker_read(a)) {
-        if (a->pid == 0 && which != WORKER_WHY)
-            l->exit_cause = EXIT_NO_WORKER;
+    if (a->child.pid == 0 && which != WORKER_WHY)
+        l->exit_cause = EXIT_NO_WORKER;
+    if (!has_news)
         return false;
-    }
     if (which == WORKER_WHY)
         l->screen.why.text = a->latest != NULL ? a->latest->str : NULL;
     if (which == WORKER_OVERVIEW && value_get_map(a->latest, "answer") != NULL) {
@@ -151,7 +151,8 @@ static bool handle_next_event(struct live *l, uint64_t until_ms)
     bool changed = false;
 
     for (unsigned i = 0; i < WORKER_COUNT; i++)
-        fds[i] = (struct pollfd){l->workers[i].pid != 0 ? l->workers[i].fd : -1, POLLIN, 0};
+        fds[i] =
+            (struct pollfd){l->workers[i].child.pid != 0 ? l->workers[i].child.fd : -1, POLLIN, 0};
     *signals = (struct pollfd){l->terminal->signals, POLLIN, 0};
     *keys = (struct pollfd){l->terminal->in, POLLIN, 0};
     if (l->typed_len > 0 && l->typed_ms + SEQUENCE_MS < until_ms)
@@ -164,7 +165,7 @@ static bool handle_next_event(struct live *l, uint64_t until_ms)
         return true;
     }
     for (unsigned i = 0; i < WORKER_COUNT; i++)
-        changed |= fds[i].revents != 0 && read_worker_message(l, i);
+        changed |= fds[i].fd >= 0 && read_worker_message(l, i);
     if (keys->revents != 0)
         read_keys(l);
     else if (l->typed_len > 0 && clock_boot_ms() >= l->typed_ms + SEQUENCE_MS)
@@ -186,8 +187,8 @@ static void run_event_loop(struct live *l)
             draw_screen(l);
             tick_ms = now_ms + TICK_MS;
         }
-        if (l->why_is_old && l->screen.why.kind[0] != '\0' && l->workers[WORKER_WHY].pid == 0 &&
-            now_ms >= l->why_asked_ms + WHY_PAUSE_MS)
+        if (l->why_is_old && l->screen.why.kind[0] != '\0' &&
+            l->workers[WORKER_WHY].child.pid == 0 && now_ms >= l->why_asked_ms + WHY_PAUSE_MS)
             start_why_query(l);
         if (now_ms >= end_ms)
             l->exit_cause = EXIT_TIMEOUT;

@@ -1,54 +1,24 @@
 #include "clients/cli/watch/query_worker.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
 
-enum { READ_BYTES = 1 << 16 };
-
-/* Kill the worker process; its last message, `latest`, stays valid. */
-static void query_worker_stop(struct query_worker *a)
-{
-    if (a->pid == 0)
-        return;
-    kill(a->pid, SIGKILL);
-    while (waitpid(a->pid, NULL, 0) < 0 && errno == EINTR)
-        ;
-    close(a->fd);
-    a->pid = 0;
-    bytes_clear(&a->received);
-}
-
 bool query_worker_start(struct query_worker *a, struct cli *cli,
                         void (*ask)(struct cli *, int fd, const void *), const void *data)
 {
-    pid_t parent = getpid();
-    int ends[2];
+    const struct spawn_plan plan = {.passed = SPAWN_PIPE,
+                                    .closes_others = true,
+                                    .output_bytes_max = SIZE_MAX,
+                                    .parent_death_signal = SIGKILL,
+                                    .limit_ms = SPAWN_FOREVER};
 
-    query_worker_stop(a);
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return false;
-    pid_t pid = fork();
-    if (pid == 0) {
-        prctl(PR_SET_PDEATHSIG, SIGKILL);
-        close(ends[0]);
-        if (getppid() == parent)
-            ask(cli, ends[1], data);
-        _exit(0);
-    }
-    close(ends[1]);
-    if (pid < 0) {
-        close(ends[0]);
-        return false;
-    }
-    a->pid = pid;
-    a->fd = ends[0];
-    return true;
+    spawn_stop(&a->child);
+    if (!spawn_fork(&a->child, &plan))
+        return a->child.error == 0;
+    ask(cli, SPAWN_PASSED_FD, data);
+    _exit(0);
 }
 
 /* A message is its length, and then its bytes. */
@@ -64,29 +34,27 @@ void query_worker_send(int fd, struct message *m)
 
 static bool decode_next_message(struct query_worker *a)
 {
+    struct bytes *received = &a->child.output;
     size_t len;
 
-    if (a->received.len < sizeof len)
+    if (received->len < sizeof len)
         return false;
-    memcpy(&len, a->received.data, sizeof len);
-    if (a->received.len - sizeof len < len)
+    memcpy(&len, received->data, sizeof len);
+    if (received->len - sizeof len < len)
         return false;
     arena_release(&a->arena);
-    const char *kept = arena_strndup(&a->arena, (const char *)a->received.data + sizeof len, len);
+    const char *kept = arena_strndup(&a->arena, (const char *)received->data + sizeof len, len);
     if (msgpack_read((const uint8_t *)kept, len, &a->arena, &a->latest) != 0)
         a->latest = NULL;
-    bytes_consume(&a->received, sizeof len + len);
+    bytes_consume(received, sizeof len + len);
     return true;
 }
 
 bool query_worker_read(struct query_worker *a)
 {
-    ssize_t n = read(a->fd, bytes_reserve(&a->received, READ_BYTES), READ_BYTES);
     bool replaced = false;
 
-    if (n == 0 || (n < 0 && errno != EINTR))
-        query_worker_stop(a);
-    a->received.len += n > 0 ? (size_t)n : 0;
+    spawn_poll(&a->child, 0);
     while (decode_next_message(a))
         replaced = true;
     return replaced;
@@ -94,8 +62,7 @@ bool query_worker_read(struct query_worker *a)
 
 void query_worker_release(struct query_worker *a)
 {
-    query_worker_stop(a);
-    bytes_release(&a->received);
+    spawn_stop(&a->child);
     arena_release(&a->arena);
     a->latest = NULL;
 }

@@ -4,15 +4,12 @@
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_QUERY_WORKER_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_QUERY_WORKER_H
 
-#include <sys/types.h>
-
+#include "base/os/spawn.h"
 #include "clients/cli/cli.h"
 #include "net/message.h"
 
 struct query_worker {
-    pid_t pid; /* 0: no child runs. */
-    int fd;    /* Readable when query_worker_read() has work. */
-    struct bytes received;
+    struct spawn child; /* Its `fd` is readable when query_worker_read() has work. */
     struct arena arena;
     const struct value *latest; /* The worker's newest message; NULL: none yet. */
 };
@@ -25,7 +22,7 @@ bool query_worker_start(struct query_worker *a, struct cli *cli,
 /* In the worker process: send the message to the parent, and release it. */
 void query_worker_send(int fd, struct message *m);
 /* Read the worker's pending messages. Returns whether `latest` has been replaced; the former
- * message is then freed. If the worker process has exited, `pid` becomes 0. */
+ * message is then freed. If the worker process has exited, `child.pid` becomes 0. */
 bool query_worker_read(struct query_worker *a);
 void query_worker_release(struct query_worker *a);
 

@@ -3,22 +3,18 @@
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/format/duration.h"
 #include "base/format/escapes.h"
 #include "base/format/json.h"
 #include "base/log/log.h"
 #include "base/os/process.h"
 #include "base/os/script_flaw.h"
+#include "base/os/spawn.h"
 
 enum { POLL_MS = 20, KILLED_MS = 1000, OUTPUT_BYTES = 400 };
 
@@ -101,93 +97,54 @@ static int open_input_memfd(const struct bytes *text)
     return fd;
 }
 
-struct child {
-    pid_t pid;
-    int output;        /* The read end of the output pipe; -1 once closed. */
-    struct bytes tail; /* The last OUTPUT_BYTES of the child's output. */
-    int status;
-};
-
-static void child_read_output(struct child *c, int wait_ms)
-{
-    char chunk[4096];
-
-    if (poll(&(struct pollfd){.fd = c->output, .events = POLLIN}, 1, wait_ms) <= 0)
-        return;
-    ssize_t got = read(c->output, chunk, sizeof chunk);
-    if (got <= 0) {
-        close(c->output);
-        c->output = -1;
-        return;
-    }
-    bytes_append(&c->tail, chunk, (size_t)got);
-    if (c->tail.len > OUTPUT_BYTES)
-        bytes_consume(&c->tail, c->tail.len - OUTPUT_BYTES);
-}
-
-/* Return whether the child has exited in time. Its descendants are not waited for. */
-static bool child_wait(struct child *c, uint64_t limit_ms, const atomic_bool *stop)
-{
-    uint64_t until_ms = clock_boot_ms() + limit_ms;
-
-    while (waitpid(c->pid, &c->status, WNOHANG) == 0) {
-        if (clock_boot_ms() >= until_ms || (stop != NULL && *stop))
-            return false;
-        child_read_output(c, POLL_MS);
-    }
-    child_read_output(c, 0);
-    return true;
-}
-
 /* Returns NULL if the child exited with 0, otherwise a description of the failure. */
-static const char *reap_child(struct child *c, const struct programs *p, struct arena *a)
+static const char *await_program(struct spawn *child, const struct programs *p, struct arena *a)
 {
-    if (!child_wait(c, p->limit_ms, p->stop)) {
-        kill(-c->pid, SIGKILL);
-        child_wait(c, KILLED_MS, NULL);
-        return p->stop != NULL && *p->stop
-                   ? "was killed because holdfast-web is stopping"
-                   : arena_printf(a, "timed out after %s", text_duration(a, p->limit_ms));
+    while (!spawn_poll(child, POLL_MS)) {
+        if (p->stop != NULL && *p->stop && child->pid != 0) {
+            spawn_kill(child);
+            spawn_wait(child, SPAWN_FOREVER);
+            return "was killed because holdfast-web is stopping";
+        }
     }
-    if (WIFSIGNALED(c->status))
-        return arena_printf(a, "was killed by signal %d", WTERMSIG(c->status));
-    if (WEXITSTATUS(c->status) != 0)
-        return arena_printf(a, "exited with status %d", WEXITSTATUS(c->status));
-    return NULL;
+    if (child->error != 0)
+        return arena_printf(a, "cannot be run (check its #! line): %s",
+                            strerrordesc_np(child->error));
+    return child->timed_out ? arena_printf(a, "timed out after %s", text_duration(a, p->limit_ms))
+                            : spawn_describe_failure(child, a);
 }
 
 /* Returns NULL on success, or an error text that ends with the program's last output. */
 static const char *run_program(const struct programs *p, const char *path, char **environment,
                                const struct bytes *text, struct arena *a)
 {
-    struct child c = {0};
-    int input = open_input_memfd(text), ends[2] = {-1, -1};
-    bool is_ready = input >= 0 && pipe2(ends, O_CLOEXEC) == 0;
-    const struct process_plan plan = {.path = path,
-                                      .environment = environment,
-                                      .input = input,
-                                      .output = ends[1],
-                                      .own_group = true};
-    int error = is_ready ? process_spawn(&plan, &c.pid) : errno;
+    int input = open_input_memfd(text);
+    const struct spawn_plan plan = {.argv = (const char *const[]){path, NULL},
+                                    .is_exact_path = true,
+                                    .environment = environment,
+                                    .input = spawn_fd(input),
+                                    .output = SPAWN_PIPE,
+                                    .errors = SPAWN_TO_OUTPUT,
+                                    .closes_others = true,
+                                    .output_bytes_max = OUTPUT_BYTES,
+                                    .keeps_last_output = true,
+                                    .group = SPAWN_OWN_GROUP,
+                                    .limit_ms = p->limit_ms,
+                                    .give_up_ms = KILLED_MS};
+    struct spawn child = {.error = errno};
 
-    if (input >= 0)
+    if (input >= 0) {
+        spawn_start(&child, &plan);
         close(input);
-    if (ends[1] >= 0)
-        close(ends[1]);
-    c.output = ends[0];
-    const char *fault =
-        error != 0 || c.pid == 0
-            ? arena_printf(a, "cannot be run (check its #! line): %s", strerrordesc_np(error))
-            : reap_child(&c, p, a);
+    }
+    const char *fault = await_program(&child, p, a);
     const char *flaw = fault != NULL ? script_flaw(path) : NULL;
     if (flaw != NULL)
         fault = arena_printf(a, "cannot be run: it %s", flaw);
-    c.tail.len = escapes_strip((char *)c.tail.data, c.tail.len);
-    if (fault != NULL && c.tail.len > 0)
-        fault = arena_printf(a, "%s: %.*s", fault, (int)c.tail.len, (const char *)c.tail.data);
-    if (c.output >= 0)
-        close(c.output);
-    bytes_release(&c.tail);
+    size_t len = escapes_strip((char *)child.output.data, child.output.len);
+    if (fault != NULL && len > 0)
+        fault = arena_printf(a, "%s: %.*s", fault, (int)len, spawn_output(&child));
+    spawn_release(&child);
     return fault;
 }
 

@@ -3,17 +3,16 @@
 #include <errno.h>
 #include <limits.h>
 #include <semaphore.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/memory.h"
 #include "base/os/process.h"
+#include "base/os/spawn.h"
 #include "base/value.h"
 #include "clients/common/request.h"
 
@@ -101,14 +100,18 @@ static const char *query_helper_via_socket(const char *path, const struct helper
 static const char *query_helper_as_child(char *program, const struct helper_question *q,
                                          struct arena *a, struct helper_answer *ret)
 {
+    struct spawn helper;
     int fds[2];
-    pid_t pid;
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0)
         return arena_printf(a, "cannot create a socket: %m");
-    const struct process_plan plan = {
-        .path = program, .environment = (char *[]){NULL}, .input = fds[1], .output = -1};
-    int error = process_spawn(&plan, &pid);
+    const struct spawn_plan plan = {.argv = (const char *const[]){program, NULL},
+                                    .environment = (char *[]){NULL},
+                                    .input = spawn_fd(fds[1]),
+                                    .closes_others = true,
+                                    .limit_ms = SPAWN_FOREVER};
+    spawn_start(&helper, &plan);
+    int error = spawn_await_start(&helper);
     close(fds[1]);
     set_socket_timeouts(fds[0]);
     bool answered = error == 0 && exchange_with_helper(fds[0], q, ret);
@@ -116,8 +119,8 @@ static const char *query_helper_as_child(char *program, const struct helper_ques
     if (error != 0)
         return arena_printf(a, "%s cannot be started: %s", program, strerror(error));
     if (!answered)
-        kill(pid, SIGKILL);
-    waitpid(pid, NULL, 0);
+        spawn_kill(&helper);
+    spawn_wait(&helper, SPAWN_FOREVER);
     return answered ? NULL : SILENT;
 }
 
