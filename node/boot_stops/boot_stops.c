@@ -59,16 +59,6 @@ struct boot_stops {
     struct arena arena;
 };
 
-static void on_stop_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct boot_stop *s = data;
-    size_t used = strlen(s->output);
-
-    if (!is_error)
-        snprintf(s->output + used, sizeof s->output - used, "%.*s", (int)MIN(len, WHY_BYTES_MAX),
-                 text);
-}
-
 static void on_stop_exit(int end, void *data)
 {
     struct boot_stop *s = data;
@@ -106,7 +96,8 @@ static void start_stop(struct boot_stop *s)
         .args = (char *[]){arena_strdup(&a, driver != NULL ? driver : b->config.file->monitor),
                            (char[]){START_NOTE_COMMAND}, arena_strdup(&a, s->path), NULL},
         .timeout_ms = MIN(s->timeout_ms, UINT32_MAX - SLACK_MS) + SLACK_MS,
-        .printed = on_stop_output,
+        .text = s->output,
+        .text_size = sizeof s->output,
         .done = on_stop_exit,
         .data = s};
 

@@ -54,14 +54,6 @@ static void fail_disk_step(struct step *s, const char *why)
     finish_local_step(s);
 }
 
-static void on_driver_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct step *s = data;
-
-    if (!is_error)
-        bytes_append(&s->answer, text, len);
-}
-
 static void on_driver_exited(int end, void *data)
 {
     struct step *s = data;
@@ -98,7 +90,8 @@ static void start_driver_after_read_barrier(uint32_t code, void *data)
             .args = (char *[]){arena_printf(&a, "%s", driver), (char[]){"step"}, NULL},
             .input = &s->order,
             .timeout_ms = s->limit_ms,
-            .printed = on_driver_output,
+            .output = &s->answer,
+            .output_bytes_max = SIZE_MAX,
             .done = on_driver_exited,
             .data = s};
 

@@ -70,14 +70,6 @@ static void task_finish(struct task *k, const char *output, const char *failure)
 
 /* --------------------------------------------------------------- one task */
 
-static void on_printed(bool is_error, const char *text, size_t len, void *data)
-{
-    struct task *k = data;
-
-    if (!is_error && k->output.len <= OUTPUT_BYTES_MAX)
-        bytes_append(&k->output, text, len);
-}
-
 static void on_driver_exit(int end, void *data)
 {
     struct task *k = data;
@@ -138,7 +130,8 @@ static void task_run(struct task *k)
                            (char[]){"could-start"}, NULL},
         .input = &k->input,
         .timeout_ms = k->question.task != NULL ? GUEST_TASK_MS : DRIVER_SILENCE_MS,
-        .printed = on_printed,
+        .output = &k->output,
+        .output_bytes_max = OUTPUT_BYTES_MAX + 1,
         .done = on_driver_exit,
         .data = k};
 

@@ -89,14 +89,6 @@ static void search_add_if_sought(struct unmanaged_search *k, const struct resour
     arena_release(&a);
 }
 
-static void on_search_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct unmanaged_search *k = data;
-
-    if (!is_error && k->output.len < OUTPUT_BYTES_MAX)
-        bytes_append(&k->output, text, len);
-}
-
 /* The output is in the order of the input. */
 static void parse_findings(struct unmanaged_search *k, struct check_results *ret)
 {
@@ -179,7 +171,8 @@ static void search_start(struct unmanaged_search *k)
                                              (char *[]){program, (char[]){"find-unmanaged"}, NULL},
                                          .input = &k->input,
                                          .timeout_ms = TIMEOUT_MS,
-                                         .printed = on_search_output,
+                                         .output = &k->output,
+                                         .output_bytes_max = OUTPUT_BYTES_MAX,
                                          .done = on_search_exit,
                                          .data = k};
 

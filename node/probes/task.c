@@ -24,7 +24,6 @@ struct probe_task {
     struct subprocess *process;
     struct bytes input;
     char answer[ANSWER_BYTES_MAX + 1];
-    size_t len;
     bool is_killed;
     probe_task_done done;
     void *data;
@@ -45,17 +44,6 @@ static struct bytes encode_input(const struct standby_config *config, const stru
         sink_value(s, &question->pairs[i].value);
     }
     return message_take_bytes(&m);
-}
-
-static void on_task_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct probe_task *t = data;
-    size_t taken = len < ANSWER_BYTES_MAX - t->len ? len : ANSWER_BYTES_MAX - t->len;
-
-    if (is_error)
-        return;
-    memcpy(t->answer + t->len, text, taken);
-    t->len += taken;
 }
 
 static void on_task_exit(int end, void *data)
@@ -95,7 +83,8 @@ struct probe_task *probe_task_start(const struct standby_config *config, const s
                            NULL},
         .input = &t->input,
         .timeout_ms = kind == TASK_PROBE ? PROBE_MS_MAX : STOP_MS_MAX,
-        .printed = on_task_output,
+        .text = t->answer,
+        .text_size = sizeof t->answer,
         .done = on_task_exit,
         .data = t};
 

@@ -131,14 +131,6 @@ static void on_report_job_expired(uv_timer_t *timer)
     report_job_close(j->api);
 }
 
-static void on_collector_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct report_job *j = data;
-
-    if (!is_error && j->output.len < REPORT_PART_BYTES_MAX)
-        bytes_append(&j->output, text, len);
-}
-
 /* Ignore the collector's exit status: the output itself shows whether it is complete. */
 static void on_collector_exited(int end, void *data)
 {
@@ -158,7 +150,8 @@ static struct report_job *start_report_collector(const struct request *r)
     const struct subprocess_plan plan = {.args = args,
                                          .input = &j->input,
                                          .timeout_ms = REPORT_COLLECT_MS,
-                                         .printed = on_collector_output,
+                                         .output = &j->output,
+                                         .output_bytes_max = REPORT_PART_BYTES_MAX,
                                          .done = on_collector_exited,
                                          .data = j};
 

@@ -73,14 +73,6 @@ static unsigned write_input(const struct cluster *c, const struct node *self, bo
     return count;
 }
 
-static void on_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct summaries_run *run = data;
-
-    if (!is_error && run->output.len < (size_t)GUESTS_MAX * GUEST_SUMMARY_BYTES_MAX)
-        bytes_append(&run->output, text, len);
-}
-
 static void on_process_exit(int end, void *data)
 {
     struct summaries_run *run = data;
@@ -124,7 +116,8 @@ struct summaries_run *summaries_start(const struct standby_config *config, bool 
             .args = (char *[]){arena_strdup(&a, driver), (char[]){"summarize"}, NULL},
             .input = &run->input,
             .timeout_ms = TIMEOUT_MS,
-            .printed = on_output,
+            .output = &run->output,
+            .output_bytes_max = (size_t)GUESTS_MAX * GUEST_SUMMARY_BYTES_MAX,
             .done = on_process_exit,
             .data = run};
 

@@ -150,15 +150,6 @@ static unsigned digest_guests(const struct guest_gate *gate, uint64_t *ret_guest
     return count;
 }
 
-static void on_update_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct guest_gate *gate = data;
-    size_t space = sizeof gate->output - 1 - strlen(gate->output);
-
-    if (!is_error)
-        strncat(gate->output, text, len < space ? len : space);
-}
-
 static void on_update_exit(int end, void *data)
 {
     struct guest_gate *gate = data;
@@ -185,7 +176,8 @@ static void start_update(struct guest_gate *gate)
     const struct subprocess_plan plan = {.args = (char *[]){program, (char[]){"update-gate"}, NULL},
                                          .input = &gate->input,
                                          .timeout_ms = TIMEOUT_MS,
-                                         .printed = on_update_output,
+                                         .text = gate->output,
+                                         .text_size = sizeof gate->output,
                                          .done = on_update_exit,
                                          .data = gate};
 

@@ -24,15 +24,6 @@ struct boot {
     struct child_check file, unit;
 };
 
-/* Drop the child's stderr: it may quote a secret from the configuration file. */
-static void on_child_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct child_check *q = data;
-
-    if (!is_error && q->output.len < OUTPUT_BYTES_MAX)
-        bytes_append(&q->output, text, len);
-}
-
 static void on_child_exited(int status, void *data)
 {
     struct child_check *q = data;
@@ -43,12 +34,14 @@ static void on_child_exited(int status, void *data)
     inspection_unref(q->in);
 }
 
+/* Drop the child's stderr: it may quote a secret from the configuration file. */
 static void start_child(struct inspection *in, struct child_check *q, char **args)
 {
     const struct subprocess_plan plan = {.args = args,
                                          .input = &q->input,
                                          .timeout_ms = CHILD_MS,
-                                         .printed = on_child_output,
+                                         .output = &q->output,
+                                         .output_bytes_max = OUTPUT_BYTES_MAX,
                                          .done = on_child_exited,
                                          .data = q};
 

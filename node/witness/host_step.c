@@ -62,14 +62,6 @@ static void write_setup_step_input(struct witness_host *h, const struct value *p
     sink_end(&m.sink);
 }
 
-static void on_setup_step_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct witness_host *h = data;
-
-    if (!is_error)
-        bytes_append(&h->output, text, len);
-}
-
 static void on_setup_step_exit(int end, void *data)
 {
     struct witness_host *h = data;
@@ -109,7 +101,8 @@ void witness_host_serve_setup_step(struct witness_host *h, struct rpc_request *r
     const struct subprocess_plan plan = {.args = args,
                                          .input = &h->input,
                                          .timeout_ms = WITNESS_STEP_MS,
-                                         .printed = on_setup_step_output,
+                                         .output = &h->output,
+                                         .output_bytes_max = SIZE_MAX,
                                          .done = on_setup_step_exit,
                                          .data = h};
 

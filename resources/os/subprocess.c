@@ -1,188 +1,137 @@
 #include "resources/os/subprocess.h"
 
-#include <assert.h>
-#include <signal.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "base/memory.h"
+#include "base/os/spawn.h"
 
-enum { INPUT, OUTPUT, ERRORS, STREAMS };
 enum { DRAIN_MS = 1000 }; /* How long to wait for remaining output after the program exits. */
+
+_Static_assert((int)SUBPROCESS_PASSED_FD == (int)SPAWN_PASSED_FD, "the same descriptor");
 
 struct subprocess {
     struct subprocess_plan plan;
-    uv_process_t process;
+    struct spawn child;
     uv_timer_t timer;
-    uv_pipe_t pipes[STREAMS];
-    uv_write_t write;
-    uv_shutdown_t shutdown;
-    char piece[8192];
-    unsigned open_handles;
-    unsigned open_streams; /* How many of stdout and stderr are still being read. */
-    bool runs, closing;
-    int end;
+    uv_poll_t poll;
+    bool polls; /* `poll` was initialized. */
 };
 
-static void on_closed(uv_handle_t *handle)
+static void on_timer_closed(uv_handle_t *handle)
 {
     struct subprocess *e = handle->data;
+    const struct spawn *s = &e->child;
 
-    if (--e->open_handles > 0)
-        return;
-    e->plan.done(e->end, e->plan.data);
-    explicit_bzero(e->piece, sizeof e->piece); /* Wipe the output buffer: it may hold secrets. */
+    e->plan.done(s->error != 0   ? SUBPROCESS_NOT_STARTED
+                 : s->timed_out  ? SUBPROCESS_TIMED_OUT
+                 : s->status < 0 ? SUBPROCESS_SIGNALLED
+                                 : s->status,
+                 e->plan.data);
     free(e);
 }
 
-static void close_if_finished(struct subprocess *e)
+static void on_poll_closed(uv_handle_t *handle)
 {
-    if (e->closing || e->runs || e->open_streams > 0)
-        return;
-    e->closing = true;
-    for (unsigned i = 0; i < STREAMS; i++)
-        uv_close((uv_handle_t *)&e->pipes[i], on_closed);
-    uv_close((uv_handle_t *)&e->timer, on_closed);
-    uv_close((uv_handle_t *)&e->process, on_closed);
+    struct subprocess *e = handle->data;
+
+    uv_close((uv_handle_t *)&e->timer, on_timer_closed);
 }
 
-static void kill_process_group(const struct subprocess *e)
+static bool is_closing(const struct subprocess *e)
 {
-    assert(e->process.pid > 1);
-    kill(-e->process.pid, SIGKILL);
+    return !e->polls || uv_is_closing((const uv_handle_t *)&e->poll);
+}
+
+static void close_handles(struct subprocess *e)
+{
+    uv_timer_stop(&e->timer);
+    if (!is_closing(e))
+        uv_close((uv_handle_t *)&e->poll, on_poll_closed);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct subprocess *e = timer->data;
+
+    if (spawn_poll(&e->child, 0))
+        close_handles(e);
+    else /* libuv's clock may be ahead of the child's, and must not make the loop spin. */
+        uv_timer_start(timer, on_timer, spawn_idle_ms(&e->child) + UINT64_C(1), 0);
+}
+
+static void on_readable(uv_poll_t *poll, int status, int events)
+{
+    struct subprocess *e = poll->data;
+
+    (void)status;
+    (void)events;
+    on_timer(&e->timer);
+}
+
+static void on_printed(int fd, const char *text, size_t len, void *data)
+{
+    const struct subprocess_plan *p = &((struct subprocess *)data)->plan;
+
+    if (p->printed != NULL)
+        p->printed(fd == STDERR_FILENO, text, len, p->data);
+    else if (fd == STDOUT_FILENO && p->text != NULL)
+        strncat(p->text, text, MIN(len, p->text_size - 1 - strlen(p->text)));
+    else if (fd == STDOUT_FILENO && p->output->len < p->output_bytes_max)
+        bytes_append(p->output, text, len);
 }
 
 void subprocess_kill(struct subprocess *e)
 {
-    if (e->closing)
-        return;
-    uv_read_stop((uv_stream_t *)&e->pipes[OUTPUT]);
-    uv_read_stop((uv_stream_t *)&e->pipes[ERRORS]);
-    e->open_streams = 0;
-    if (e->runs)
-        kill_process_group(e);
-    close_if_finished(e);
+    spawn_kill(&e->child);
+    if (!is_closing(e))
+        uv_timer_start(&e->timer, on_timer, 0, 0);
 }
 
 void subprocess_abandon(struct subprocess *e)
 {
-    subprocess_kill(e);
-    if (e->runs)
-        e->end = SUBPROCESS_SIGNALLED;
-    e->runs = false;
-    close_if_finished(e);
-}
-
-static void on_drain_timeout(uv_timer_t *timer)
-{
-    subprocess_kill(timer->data);
-}
-
-static void on_timeout(uv_timer_t *timer)
-{
-    struct subprocess *e = timer->data;
-
-    e->end = SUBPROCESS_TIMED_OUT;
-    kill_process_group(e);
-}
-
-static void on_process_exit(uv_process_t *process, int64_t status, int signal_number)
-{
-    struct subprocess *e = process->data;
-
-    e->runs = false;
-    if (e->end != SUBPROCESS_TIMED_OUT)
-        e->end = signal_number != 0 ? SUBPROCESS_SIGNALLED : (int)status;
-    kill_process_group(e); /* Processes that the program left behind may hold the pipes open. */
-    uv_timer_start(&e->timer, on_drain_timeout, DRAIN_MS, 0);
-    close_if_finished(e);
-}
-
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
-{
-    struct subprocess *e = handle->data;
-
-    (void)suggested;
-    *ret = uv_buf_init(e->piece, sizeof e->piece);
-}
-
-static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
-{
-    struct subprocess *e = stream->data;
-
-    if (n >= 0) {
-        e->plan.printed(stream == (uv_stream_t *)&e->pipes[ERRORS], buf->base, (size_t)n,
-                        e->plan.data);
-        return;
-    }
-    uv_read_stop(stream);
-    e->open_streams--;
-    close_if_finished(e);
-}
-
-static void on_shut_down(uv_shutdown_t *shutdown, int status)
-{
-    (void)shutdown;
-    (void)status;
-}
-
-static void on_written(uv_write_t *write, int status)
-{
-    struct subprocess *e = write->data;
-
-    (void)status; /* Ignore write errors: a program that missed its input fails on its own. */
-    if (!e->closing)
-        uv_shutdown(&e->shutdown, (uv_stream_t *)&e->pipes[INPUT], on_shut_down);
-}
-
-static int spawn_with_pipes(struct subprocess *e, uv_loop_t *loop)
-{
-    uv_stdio_container_t stdio[SUBPROCESS_PASSED_FD + 1] = {
-        [SUBPROCESS_PASSED_FD] = {.flags = UV_INHERIT_FD, .data.fd = e->plan.passed_fd}};
-    uv_process_options_t options = {.exit_cb = on_process_exit,
-                                    .file = e->plan.args[0],
-                                    .args = e->plan.args,
-                                    .env = e->plan.environment,
-                                    .cwd = "/",
-                                    .flags = UV_PROCESS_DETACHED,
-                                    .stdio_count = STREAMS + (e->plan.passed_fd != 0),
-                                    .stdio = stdio};
-
-    for (unsigned i = 0; i < STREAMS; i++) {
-        uv_pipe_init(loop, &e->pipes[i], 0);
-        e->pipes[i].data = e;
-        stdio[i].flags = UV_CREATE_PIPE | (i == INPUT ? UV_READABLE_PIPE : UV_WRITABLE_PIPE);
-        stdio[i].data.stream = (uv_stream_t *)&e->pipes[i];
-    }
-    if (e->plan.input == NULL)
-        stdio[INPUT].flags = UV_IGNORE;
-    return uv_spawn(loop, &e->process, &options);
+    spawn_kill(&e->child);
+    close_handles(e);
+    spawn_release(&e->child);
 }
 
 int subprocess_start(uv_loop_t *loop, const struct subprocess_plan *plan, struct subprocess **ret)
 {
-    struct subprocess *e = xcalloc(1, sizeof *e);
+    struct subprocess *e = *ret = xcalloc(1, sizeof *e);
 
-    *ret = e;
     e->plan = *plan;
-    e->end = SUBPROCESS_NOT_STARTED;
-    e->open_handles = STREAMS + 2;
     uv_timer_init(loop, &e->timer);
-    int rc = spawn_with_pipes(e, loop);
-    e->timer.data = e->process.data = e->write.data = e;
+    e->timer.data = e;
+    spawn_start(&e->child,
+                &(struct spawn_plan){.argv = (const char *const *)plan->args,
+                                     .environment = plan->environment,
+                                     .data = e,
+                                     .input = plan->input != NULL ? SPAWN_PIPE : SPAWN_NULL,
+                                     .output = SPAWN_PIPE,
+                                     .errors = SPAWN_PIPE,
+                                     .passed = plan->passed_fd,
+                                     .directory = "/",
+                                     .feed = plan->input,
+                                     .printed = on_printed,
+                                     .group = SPAWN_OWN_SESSION,
+                                     .limit_ms = plan->timeout_ms,
+                                     .kills_leftovers = true,
+                                     .drain_ms = DRAIN_MS});
+    /* Until its exec, the child has copies of this process's sockets and file locks. */
+    int rc = -spawn_await_start(&e->child);
+
+    if (rc == 0 && (rc = uv_poll_init(loop, &e->poll, e->child.fd)) != 0) {
+        spawn_kill(&e->child);
+        spawn_release(&e->child);
+    }
     if (rc != 0) {
-        close_if_finished(e);
+        uv_close((uv_handle_t *)&e->timer, on_timer_closed);
         return rc;
     }
-    e->runs = true;
-    e->open_streams = 2;
-    uv_read_start((uv_stream_t *)&e->pipes[OUTPUT], on_alloc, on_read);
-    uv_read_start((uv_stream_t *)&e->pipes[ERRORS], on_alloc, on_read);
-    if (plan->input != NULL) {
-        uv_buf_t buf = uv_buf_init((char *)plan->input->data, (unsigned)plan->input->len);
-
-        uv_write(&e->write, (uv_stream_t *)&e->pipes[INPUT], &buf, 1, on_written);
-    }
-    uv_timer_start(&e->timer, on_timeout, plan->timeout_ms, 0);
+    e->polls = true;
+    e->poll.data = e;
+    uv_poll_start(&e->poll, UV_READABLE, on_readable);
+    uv_timer_start(&e->timer, on_timer, 0, 0);
     return 0;
 }

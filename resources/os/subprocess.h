@@ -1,5 +1,5 @@
-/* Runs a program to completion, within a time limit, and relays its output. For short programs that
- * answer a question or do one thing: fence agents, and drivers that describe their types.
+/* Drives a child of base/os/spawn.h from a libuv loop. For programs that answer a question or do
+ * one thing: fence agents, and drivers that describe their types.
  *
  * The program is a child of this process in a session of its own. Its process group is killed when
  * the program has exited or its time is over. Feeding it and reading it never block the loop.
@@ -24,7 +24,13 @@ struct subprocess_plan {
     const struct bytes *input; /* Borrowed until done(). NULL: none. */
     int passed_fd;             /* The program gets a copy as SUBPROCESS_PASSED_FD. 0: none. */
     unsigned timeout_ms;
-    /* Called for each piece of standard output, or of standard error. */
+    /* The output goes to one of the next three. Standard output is appended to `output` until that
+     * has `output_bytes_max` or more. Or it is appended to the string `text`, as far as it fits
+     * into `text_size`. Or printed() gets each piece of it, and of standard error. */
+    struct bytes *output;
+    size_t output_bytes_max;
+    char *text;
+    size_t text_size;
     void (*printed)(bool is_error, const char *text, size_t len, void *data);
     /* Called exactly once, later, with the exit status, also if the program cannot be started. The
      * subprocess is freed then. */

@@ -118,14 +118,6 @@ void units_release(struct units *u)
 
 /* --------------------------------------------------------------------- files */
 
-static void on_output(bool is_error, const char *text, size_t len, void *data)
-{
-    struct unit_files_query *q = data;
-
-    if (!is_error && q->output.len < OUTPUT_BYTES_MAX)
-        bytes_append(&q->output, text, len);
-}
-
 /* `line` is NAME=VALUE. Only DropInPaths has several paths, of which none can contain a space. */
 static void report_paths(const struct unit_files_query *q, char *line)
 {
@@ -168,9 +160,12 @@ void units_query_files(const struct units *u, uv_loop_t *loop, struct unit_files
 
         args[OPTIONS + i] = name + (name[0] == '_'); /* systemd escapes some names so. */
     }
-    subprocess_start(
-        loop,
-        &(struct subprocess_plan){
-            .args = args, .timeout_ms = QUERY_MS, .printed = on_output, .done = on_done, .data = q},
-        &q->process);
+    subprocess_start(loop,
+                     &(struct subprocess_plan){.args = args,
+                                               .timeout_ms = QUERY_MS,
+                                               .output = &q->output,
+                                               .output_bytes_max = OUTPUT_BYTES_MAX,
+                                               .done = on_done,
+                                               .data = q},
+                     &q->process);
 }
