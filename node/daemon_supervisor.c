@@ -1,16 +1,14 @@
 #include "node/daemon_supervisor.h"
 
-#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log/log.h"
+#include "base/os/spawn.h"
 #include "node/daemon.h"
 #include "node/host/in_container.h"
 
@@ -41,17 +39,13 @@ bool supervisor_ends_container(void)
     return container_exits_with_process("/proc", supervisor);
 }
 
-static pid_t start(int (*worker)(void *data), void *data)
+static void start(struct spawn *child, int (*worker)(void *data), void *data)
 {
+    const struct spawn_plan plan = {.parent_death_signal = SIGKILL, .limit_ms = SPAWN_FOREVER};
     pid_t parent = getpid();
-    pid_t pid = fork();
 
-    if (pid != 0)
-        return pid;
-    /* The parent may have died before this call took effect. */
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent)
-        _exit(EXIT_FAILSTOP);
+    if (!spawn_fork(child, &plan))
+        return;
     supervisor = parent;
     sigset_t set;
     watched_signals(&set);
@@ -83,40 +77,33 @@ static bool pause_for(const sigset_t *set, int ms)
     return false;
 }
 
-/* Wait until the child exits, and pass signals on to it. Returns its wait status. Sets *stopping if
- * SIGTERM or SIGINT came. */
-static int tend(pid_t child, const sigset_t *set, bool *stopping)
+/* Wait until the child exits, and pass signals on to it. Sets *stopping if SIGTERM or SIGINT came.
+ */
+static void tend(struct spawn *child, const sigset_t *set, bool *stopping)
 {
-    int status = 0;
-
-    for (;;) {
-        pid_t got = waitpid(child, &status, WNOHANG);
-        if (got == child || (got < 0 && errno == ECHILD))
-            return status;
+    while (!spawn_poll(child, 0)) {
         int signum = wait_signal(set, -1);
         if (signum == SIGTERM || signum == SIGINT) {
             *stopping = true;
-            kill(child, SIGTERM);
+            kill(child->pid, SIGTERM);
         } else if (signum == SIGHUP) {
-            kill(child, SIGHUP);
+            kill(child->pid, SIGHUP);
         }
     }
 }
 
 static bool is_final(int status)
 {
-    return WIFEXITED(status) &&
-           (WEXITSTATUS(status) == EXIT_ORDERLY || WEXITSTATUS(status) == EXIT_UNUSABLE ||
-            WEXITSTATUS(status) == EXIT_CONFIG);
+    return status == EXIT_ORDERLY || status == EXIT_UNUSABLE || status == EXIT_CONFIG;
 }
 
-static void log_end(pid_t child, int status, int wait_ms)
+static void log_end(pid_t pid, const struct spawn *child, int wait_ms)
 {
-    const char *how = WIFSIGNALED(status) ? "was killed by signal" : "exited with status";
-    int number = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status);
+    const char *how = child->signal != 0 ? "was killed by signal" : "exited with status";
+    int number = child->signal != 0 ? child->signal : child->status;
 
-    log_warn("supervisor", "the daemon (pid %ld) %s %d; starting it again in %d ms", (long)child,
-             how, number, wait_ms);
+    log_warn("supervisor", "the daemon (pid %ld) %s %d; starting it again in %d ms", (long)pid, how,
+             number, wait_ms);
 }
 
 int supervise(int (*worker)(void *data), void (*before_retry)(void *data), void *data)
@@ -130,25 +117,26 @@ int supervise(int (*worker)(void *data), void (*before_retry)(void *data), void 
     signal(SIGCHLD, SIG_DFL); /* With SIGCHLD ignored, the end of a child would not be reported. */
     for (;;) {
         uint64_t started = clock_boot_ms();
-        pid_t child = start(worker, data);
-        int fork_errno = errno;
-        int status = child > 0 ? tend(child, &set, &stopping) : 0;
-        if (child > 0 && (stopping || is_final(status)))
-            return WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_FAILSTOP;
+        struct spawn child;
+        start(&child, worker, data);
+        pid_t pid = child.pid;
+        tend(&child, &set, &stopping);
+        if (stopping || is_final(child.status))
+            return child.status >= 0 ? child.status : EXIT_FAILSTOP;
         uint64_t ran_ms = clock_boot_ms() - started;
         if (ran_ms >= HEALTHY_MS)
             pause_ms = 0;
         /* The pause is the least time between two starts, so subtract the time that the daemon ran.
          * Do not wait longer than that: this node's lease is running out. */
         int wait_ms = ran_ms < (uint64_t)pause_ms ? pause_ms - (int)ran_ms : 0;
-        if (child > 0)
-            log_end(child, status, wait_ms);
+        if (pid != 0)
+            log_end(pid, &child, wait_ms);
         else /* The machine may lack processes or memory only for a while. */
             log_error("supervisor", "cannot start the daemon: fork: %s; trying again in %d ms",
-                      strerror(fork_errno), wait_ms);
+                      strerror(child.error), wait_ms);
         if (pause_for(&set, wait_ms))
             return EXIT_ORDERLY;
-        if (before_retry != NULL && WIFEXITED(status) && WEXITSTATUS(status) == EXIT_TEMPORARY)
+        if (before_retry != NULL && child.status == EXIT_TEMPORARY)
             before_retry(data);
         pause_ms = pause_ms == 0                 ? PAUSE_MS_MIN
                    : pause_ms * 2 > PAUSE_MS_MAX ? PAUSE_MS_MAX

@@ -1,5 +1,4 @@
 /* Applies and reads a log in child processes, which may crash. */
-#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -7,13 +6,13 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/time.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/format/sanitize.h"
 #include "base/memory.h"
+#include "base/os/spawn.h"
 #include "consensus/storage/batch.h"
 #include "net/msgpack.h"
 #include "node/replica/replica.h"
@@ -24,24 +23,16 @@ enum {
     EXIT_REFUSED = 3, /* The child cannot apply the log. Not 1, which sanitizers use. */
 };
 
-/* Fork. Returns the child's pid, 0 in the child, or -1 after printing the error. */
-static pid_t fork_child(void)
+/* Returns true in the child. The parent waits for its exit, or prints why there is no child. */
+static bool fork_and_wait(struct spawn *child)
 {
     fflush(NULL);
     signal(SIGCHLD, SIG_DFL);
-    pid_t pid = fork();
-    if (pid < 0)
-        fprintf(stderr, "holdfastd: cannot start a process: %s\n", strerror(errno));
-    return pid;
-}
-
-static int child_wait(pid_t pid)
-{
-    int status = 0;
-
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        continue;
-    return status;
+    if (spawn_fork(child, &(struct spawn_plan){.limit_ms = SPAWN_FOREVER}))
+        return true;
+    if (spawn_wait(child, SPAWN_FOREVER) && child->error != 0)
+        fprintf(stderr, "holdfastd: cannot start a process: %s\n", strerror(child->error));
+    return false;
 }
 
 /* Have SIGPROF kill this process if the next step does not finish. */
@@ -151,38 +142,37 @@ static void replay_log(const struct offline_log *log, const struct replay_node *
     progress->end = REPLAY_DONE;
 }
 
-static void describe_exit(int status, struct replay_result *r)
+static void describe_exit(const struct spawn *child, struct replay_result *r)
 {
-    if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_REFUSED)
+    if (child->status == EXIT_REFUSED)
         r->end = REPLAY_REFUSED;
-    else if (WIFEXITED(status))
-        snprintf(r->how, sizeof r->how, "ends the process with status %d", WEXITSTATUS(status));
-    else if (WTERMSIG(status) == SIGPROF)
+    else if (child->signal == 0)
+        snprintf(r->how, sizeof r->how, "ends the process with status %d", child->status);
+    else if (child->signal == SIGPROF)
         snprintf(r->how, sizeof r->how, "does not finish within %d s", ENDLESS_S);
     else
-        snprintf(r->how, sizeof r->how, "crashes with signal %d (%s)", WTERMSIG(status),
-                 strsignal(WTERMSIG(status)));
+        snprintf(r->how, sizeof r->how, "crashes with signal %d (%s)", child->signal,
+                 strsignal(child->signal));
 }
 
 struct replay_result salvage_replay(const struct offline_log *log, const struct replay_node *node,
                                     uint64_t last)
 {
     struct replay_result result = {.end = REPLAY_REFUSED};
+    struct spawn child;
     struct replay_result *progress =
         mmap(NULL, sizeof *progress, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     if (progress == MAP_FAILED)
         abort(); /* Out of memory: see base/memory.h. */
     *progress = result;
-    pid_t pid = fork_child();
-    if (pid == 0) {
+    if (fork_and_wait(&child)) {
         replay_log(log, node, last, progress);
         _exit(0);
     }
-    if (pid > 0) {
-        int status = child_wait(pid);
+    if (child.error == 0) {
         result = *progress;
-        describe_exit(status, &result);
+        describe_exit(&child, &result);
     }
     munmap(progress, sizeof *progress);
     return result;
@@ -248,13 +238,13 @@ static void print_commands(const struct offline_log *log, uint64_t first, uint64
 
 void salvage_list_log(const struct offline_log *log, uint64_t first, uint64_t last, unsigned lines)
 {
-    pid_t pid = fork_child();
+    struct spawn child;
 
-    if (pid == 0) {
+    if (fork_and_wait(&child)) {
         print_commands(log, first, last, lines);
         fflush(stdout);
         _exit(0);
     }
-    if (pid > 0 && child_wait(pid) != 0)
+    if (child.error == 0 && child.status != 0)
         puts("  (they cannot be read)");
 }

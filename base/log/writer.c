@@ -9,13 +9,13 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/clock.h"
 #include "base/log/file.h"
 #include "base/log/line.h"
+#include "base/os/spawn.h"
 
 enum { PIPE_BYTES = 1 << 20, BUFFER_BYTES = 1 << 16, POLL_MS = 1, RETRY_MS = 1000 };
 
@@ -132,21 +132,13 @@ static void run_writer(struct file *file, struct log_writer_count *count)
 
 /* Become the writer process. It ignores signals that go to a whole group of processes, such as
  * Ctrl-C: the writer must still write the lines that the other processes log while they exit. */
-static void become_log_writer_process(int from, int to, struct file *file,
-                                      struct log_writer_count *count) __attribute__((noreturn));
-static void become_log_writer_process(int from, int to, struct file *file,
-                                      struct log_writer_count *count)
+static _Noreturn void become_log_writer_process(struct file *file, struct log_writer_count *count)
 {
     static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGPIPE, SIGUSR1, SIGUSR2};
 
     for (size_t i = 0; i < COUNT(ignored); i++)
         signal(ignored[i], SIG_IGN);
     prctl(PR_SET_NAME, "hf-log");
-    to = dup(to);
-    if (dup2(from, STDIN_FILENO) < 0 || dup2(to, STDOUT_FILENO) < 0 || chdir("/") != 0)
-        _exit(1);
-    dup2(STDOUT_FILENO, STDERR_FILENO);
-    close_range(STDERR_FILENO + 1, ~0U, 0);
     run_writer(file, count);
 }
 
@@ -157,18 +149,18 @@ static void become_log_writer_process(int from, int to, struct file *file,
 static bool fork_detached_writer(int from, int to, struct file *file,
                                  struct log_writer_count *count)
 {
-    pid_t child = fork();
-    int status = 0;
+    const struct spawn_plan plan = {.input = spawn_fd(from),
+                                    .output = spawn_fd(to),
+                                    .errors = SPAWN_TO_OUTPUT,
+                                    .closes_others = true,
+                                    .directory = "/",
+                                    .is_detached = true,
+                                    .limit_ms = SPAWN_FOREVER};
+    struct spawn child;
 
-    if (child == 0) {
-        pid_t writer = fork();
-        if (writer == 0)
-            become_log_writer_process(from, to, file, count);
-        _exit(writer < 0);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        ;
-    return child > 0 && status == 0;
+    if (spawn_fork(&child, &plan))
+        become_log_writer_process(file, count);
+    return spawn_wait(&child, SPAWN_FOREVER) && child.status == 0;
 }
 
 bool log_writer_start(struct log_writer *w, int fd, const char *path, const char *who)

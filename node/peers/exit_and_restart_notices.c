@@ -19,6 +19,7 @@
 #include "base/memory.h"
 #include "base/os/init_marker.h"
 #include "base/os/reset_mark.h"
+#include "base/os/spawn.h"
 #include "consensus/storage/epoch.h"
 #include "net/client/client.h"
 #include "net/message.h"
@@ -268,6 +269,7 @@ static void tell_all_of_restart(const struct config *config)
     struct speaker self = {.config = config, .is_restarting = true};
     struct peers_file_entry peers[NODES_MAX];
     unsigned count = peers_file_read(config->data_dir, peers);
+    struct spawn calls[NODES_MAX] = {0};
     struct joined member;
 
     if (!own_id_recall(config->data_dir, &member))
@@ -277,13 +279,13 @@ static void tell_all_of_restart(const struct config *config)
     self.disk = small_file_read(config->data_dir, "identity");
     self.keyring = keyring_open_read_only(config);
     for (unsigned i = 0; self.disk != NULL && i < count; i++) {
-        if (fork() != 0)
+        if (!spawn_fork(&calls[i], &(struct spawn_plan){.limit_ms = SPAWN_FOREVER}))
             continue;
         loop_priority_raise();
         _exit(!tell(&self, &peers[i], NULL, NULL));
     }
-    while (wait(NULL) > 0 || errno == EINTR)
-        continue;
+    for (unsigned i = 0; i < count; i++)
+        spawn_wait(&calls[i], SPAWN_FOREVER);
     keyring_free(self.keyring);
     free(self.disk);
 }
@@ -309,10 +311,11 @@ static void await_death(pid_t parent)
 /* Start a child that announces a restart: now, or else when this process has died. */
 static void start_herald(const struct config *config, bool now)
 {
-    pid_t parent = getpid(), child = fork();
+    pid_t parent = getpid();
+    struct spawn child;
     pthread_t thread;
 
-    if (child == 0) {
+    if (spawn_fork(&child, &(struct spawn_plan){.limit_ms = SPAWN_FOREVER})) {
         prctl(PR_SET_NAME, "holdfast-herald");
         loop_priority_raise();
         if (!now)
@@ -321,8 +324,10 @@ static void start_herald(const struct config *config, bool now)
             tell_all_of_restart(config);
         _exit(0);
     }
-    if (now && child > 0 && pthread_create(&thread, NULL, reap, (void *)(intptr_t)child) == 0)
+    if (now && child.pid != 0 &&
+        pthread_create(&thread, NULL, reap, (void *)(intptr_t)child.pid) == 0)
         pthread_detach(thread);
+    spawn_release(&child);
 }
 
 void farewell_tell_restart(const struct config *config)

@@ -130,25 +130,19 @@ static bool journal_entry_begins_at(const struct bytes *text, size_t at)
     return at == 0 || (text->data[at - 1] == '\n' && text->data[at] != ' ');
 }
 
-bool excerpt_read_reversed(struct excerpt *e, int fd)
+size_t excerpt_reversed_bytes_max(const struct excerpt *e)
 {
-    size_t enough = 2 * e->bytes_max + LINE_BYTES_MAX; /* Read extra: some lines are dropped. */
-    struct bytes text = BYTES_INIT;
-    ssize_t len;
+    return 2 * e->bytes_max + LINE_BYTES_MAX; /* Read extra: some lines are dropped. */
+}
 
-    while (text.len < enough &&
-           (len = read(fd, bytes_reserve(&text, LINE_BYTES_MAX), LINE_BYTES_MAX)) > 0)
-        text.len += (size_t)len;
-    close(fd);
-    for (size_t end = text.len, at = end; at-- > 0;) {
-        if (journal_entry_begins_at(&text, at)) {
-            add_journal_entry(e, text.data + at, text.data + end);
+void excerpt_add_reversed(struct excerpt *e, const struct bytes *text)
+{
+    for (size_t end = text->len, at = end; at-- > 0;) {
+        if (journal_entry_begins_at(text, at)) {
+            add_journal_entry(e, text->data + at, text->data + end);
             end = at;
         }
     }
     drop_oldest_lines(e);
-    bool is_full = text.len >= enough;
-    e->is_cut |= is_full;
-    bytes_release(&text);
-    return is_full;
+    e->is_cut |= text->len >= excerpt_reversed_bytes_max(e);
 }

@@ -25,8 +25,9 @@ struct excerpt {
 /* Add the log lines of `fd`, plain or gzip, and close `fd`. A line without a time stamp, such as a
  * crash message, is kept unless the stamps around it are out of range. Returns 0 or an errno. */
 int excerpt_read(struct excerpt *e, int fd);
-/* Fill an empty log excerpt from the output of `journalctl --reverse`, and close `fd`. Returns
- * whether reading stopped early because the excerpt is full. */
-bool excerpt_read_reversed(struct excerpt *e, int fd);
+/* Get how much output of `journalctl --reverse` fills the log excerpt. */
+size_t excerpt_reversed_bytes_max(const struct excerpt *e);
+/* Fill an empty log excerpt from such output. */
+void excerpt_add_reversed(struct excerpt *e, const struct bytes *text);
 
 #endif

@@ -5,10 +5,10 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/spawn.h"
 #include "node/report/excerpt.h"
 #include "node/report/private.h"
 #include "resources/logs/name.h"
@@ -20,8 +20,7 @@ enum {
     SERVICE_LOG_BYTES = 1 << 20,
     SERVICE_LOGS_BYTES = 16 << 20, /* Size limit for all service logs together. */
     SERVICE_LOG_BYTES_MIN = 4096,  /* Each service's log gets at least this much. */
-    JOURNAL_S = 15,
-    NOT_INSTALLED = 127,
+    JOURNAL_MS = 15000,
 };
 
 static struct excerpt excerpt_new(const struct collector *c, size_t bytes_max)
@@ -135,7 +134,12 @@ static int run_journalctl(struct collector *c, const char *const matches[], stru
                             "--namespace=*",
                             "--output=short-iso-precise",
                             arena_printf(&c->arena, "--since=@%" PRIu64, c->since_ms / 1000)};
-    int ends[2], status = -1;
+    const struct spawn_plan plan = {.argv = args,
+                                    .output = SPAWN_PIPE,
+                                    .output_bytes_max = excerpt_reversed_bytes_max(e),
+                                    .parent_death_signal = SIGKILL,
+                                    .limit_ms = JOURNAL_MS};
+    struct spawn s;
     size_t count = 0;
 
     while (args[count] != NULL)
@@ -145,24 +149,14 @@ static int run_journalctl(struct collector *c, const char *const matches[], stru
                                      (unsigned)(c->until_ms % 1000));
     while (*matches != NULL)
         args[count++] = *matches++;
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return -1;
-    pid_t pid = fork();
-    if (pid == 0) {
-        dup2(ends[1], STDOUT_FILENO);
-        alarm(JOURNAL_S);
-        execvp(args[0], (char *const *)args);
-        _exit(NOT_INSTALLED);
-    }
-    close(ends[1]);
-    bool is_full = excerpt_read_reversed(e, ends[0]);
-    if (pid > 0 && is_full)
-        kill(pid, SIGKILL);
-    if (pid < 0 || waitpid(pid, &status, 0) != pid)
-        return -1;
-    if (is_full)
-        return 0;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    spawn_start(&s, &plan);
+    while (!spawn_poll(&s, SPAWN_FOREVER) && s.output.len < plan.output_bytes_max)
+        continue;
+    bool is_full = s.output.len == plan.output_bytes_max;
+
+    excerpt_add_reversed(e, &s.output);
+    spawn_stop(&s);
+    return is_full ? 0 : s.status;
 }
 
 /* holdfast-web logs "alerts: ID STATE: PROGRAM FAILURE: OUTPUT". Drop OUTPUT: an alert program
@@ -195,7 +189,7 @@ static struct excerpt read_journal(struct collector *c, const char *file,
     struct excerpt e = excerpt_new(c, bytes_max);
     int status = run_journalctl(c, matches, &e);
 
-    if (status != 0 && status != NOT_INSTALLED)
+    if (status != 0 && status != SPAWN_NOT_RUN)
         write_report_note(c, "unreadable", file,
                           "journalctl has failed or timed out. Try it on the node.");
     return e;

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/prctl.h>
@@ -13,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/os/spawn.h"
 #include "net/message.h"
 #include "resources/os/subprocess.h"
 
@@ -172,19 +174,19 @@ static void carry_one_connection(struct end *e)
         tunnel_relay(e->tunnel, e->local);
 }
 
-/* Write one byte to `opened` once the tunnel is open, and let go of the daemon's pipes. */
-static void run_tunnel_end(const struct tunnel_order *order, int opened)
+/* Print a NUL once the tunnel is open, and let go of the daemon's pipes. Or else print why not. */
+static void run_tunnel_end(const struct tunnel_order *order)
 {
     struct end e = {.order = order, .listener = -1, .local = -1};
 
-    setsid();
+    signal(SIGPIPE, SIG_IGN); /* The daemon may have killed the parent. */
     prctl(PR_SET_NAME, "holdfast-tunnel");
     if (order->role == TUNNEL_ENTRANCE ? open_entrance(&e) : open_exit(&e)) {
         int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
+        file_write_all(STDOUT_FILENO, "", 1);
         for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
             dup2(null, fd);
-        (void)send(opened, "", 1, MSG_NOSIGNAL);
         carry_one_connection(&e);
     } else {
         dprintf(STDOUT_FILENO, "%s", e.failure);
@@ -199,8 +201,12 @@ int tunnel_process_main(void)
 {
     struct bytes input = BYTES_INIT;
     struct tunnel_order order;
-    int opened[2];
-    char byte;
+    const struct spawn_plan plan = {.output = SPAWN_PIPE,
+                                    .output_bytes_max = TUNNEL_ERROR_BYTES,
+                                    .group = SPAWN_OWN_SESSION,
+                                    .limit_ms = SPAWN_FOREVER};
+    struct spawn child;
+    bool has_exited = false, is_open = false;
 
     if (isatty(STDIN_FILENO) || !file_load_fd(STDIN_FILENO, 2 * sizeof order, &input) ||
         input.len != sizeof order) {
@@ -210,16 +216,17 @@ int tunnel_process_main(void)
     }
     memcpy(&order, input.data, sizeof order);
     bytes_release(&input);
-    pid_t child = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, opened) == 0 ? fork() : -1;
-
-    if (child < 0) {
-        printf("cannot start the tunnel's process: %s", strerror(errno));
-        return 1;
-    }
-    if (child == 0) {
-        run_tunnel_end(&order, opened[1]);
+    if (spawn_fork(&child, &plan)) {
+        run_tunnel_end(&order);
         _exit(0);
     }
-    close(opened[1]);
-    return read(opened[0], &byte, 1) == 1 ? 0 : 1;
+    while (!has_exited && !is_open) {
+        has_exited = spawn_poll(&child, SPAWN_FOREVER);
+        is_open = child.output.len > 0 && child.output.data[0] == '\0';
+    }
+    if (child.error != 0)
+        printf("cannot start the tunnel's process: %s", strerror(child.error));
+    fputs(spawn_output(&child), stdout);
+    spawn_release(&child);
+    return is_open ? 0 : 1;
 }

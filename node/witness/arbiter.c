@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -60,7 +59,7 @@ struct arbiter {
     uint64_t checked_ms, back_off_until_ms, lost_ms;
     unsigned losses; /* How often this node has lost the disk since both nodes were last up. */
 
-    pid_t child; /* The witness daemon's pid; 0 if it does not run here. */
+    struct spawn child; /* The witness daemon. Its `pid` is 0 if it does not run here. */
     uint64_t started_ms, defend_until_ms;
     uint64_t answered_ms; /* Last reply of the witness daemon; 0: never. */
     uint64_t kill_at_ms;  /* When to kill the witness daemon; 0: it was not asked to stop. */
@@ -138,16 +137,13 @@ static void start_witness(struct arbiter *a, uint32_t node)
 {
     log_info("witness", "this node has taken the witness disk %s", a->volume.disk.path);
     bool is_mounted = volume_mount(&a->volume);
-    pid_t pid = is_mounted ? witness_daemon_start(a->config, node, a->setting.port,
-                                                  a->volume.mount_fd, a->run)
-                           : -1;
 
-    if (pid < 0) {
+    if (!is_mounted || !witness_daemon_start(&a->child, a->config, node, a->setting.port,
+                                             a->volume.mount_fd, a->run)) {
         record_error_and_pause(a, is_mounted ? "the witness process cannot start" : a->volume.why);
         volume_close(&a->volume);
         return;
     }
-    a->child = pid;
     a->started_ms = clock_boot_ms();
     a->defend_until_ms = a->started_ms + LOADING_MS;
     a->answered_ms = a->kill_at_ms = 0;
@@ -159,17 +155,14 @@ static void stop_witness(struct arbiter *a, int signum, const char *why)
         log_info("witness", "stopping the witness on this node: %s", why);
         a->kill_at_ms = clock_boot_ms() + STOP_MS;
     }
-    kill(a->child, signum);
+    kill(a->child.pid, signum);
 }
 
 static bool reap_witness(struct arbiter *a)
 {
-    int status;
-
-    if (waitpid(a->child, &status, WNOHANG) != a->child)
+    if (!spawn_poll(&a->child, 0))
         return false;
-    a->child = 0;
-    a->is_rejected = WIFEXITED(status) && WEXITSTATUS(status) == VOTER_EXIT_UNUSABLE;
+    a->is_rejected = a->child.status == VOTER_EXIT_UNUSABLE;
     bool has_lost = arbitration_defend_disk(&a->arbitration, &a->volume, false) == ARBITRATION_LOST;
     volume_close(&a->volume);
     if (has_lost)
@@ -299,7 +292,7 @@ static void compete_for_disk(struct arbiter *a)
 static void begin_arbiter_shutdown(struct arbiter *a, int signum, const char *why)
 {
     a->is_exiting = true;
-    if (a->child != 0)
+    if (a->child.pid != 0)
         stop_witness(a, signum, why);
 }
 
@@ -336,19 +329,19 @@ static void poll_own_daemon(struct arbiter *a)
 
     poll_daemon(&a->daemon, is_ready ? a->setting.uuid : "", a->trouble,
                 a->arbitration.is_challenging && volume_is_open(&a->volume),
-                a->child != 0 && arbitration_is_challenged(&a->arbitration),
-                a->child != 0 && arbitration_may_give_up_disk(&a->arbitration));
+                a->child.pid != 0 && arbitration_is_challenged(&a->arbitration),
+                a->child.pid != 0 && arbitration_may_give_up_disk(&a->arbitration));
     /* Until this node knows how well clients reach it, that rank must not move the disk. */
     if (value_get(a->daemon.answer, "rank") != NULL)
         a->arbitration.rank = (unsigned)value_number(a->daemon.answer, "rank");
     else
-        a->arbitration.rank = a->child != 0 ? ARBITRATION_RANK_MAX : 0;
+        a->arbitration.rank = a->child.pid != 0 ? ARBITRATION_RANK_MAX : 0;
     /* Reset the count of disk losses once quorum does not need the witness. Right after a loss, the
      * daemon may not know yet that the other node is cut off. */
     if (get_daemon_flag(a, "spare") && clock_boot_ms() - a->lost_ms >= STEADY_MS)
         a->losses = 0;
     program_version(version);
-    if (a->daemon.is_gone && (a->child == 0 || clock_boot_ms() >= a->defend_until_ms ||
+    if (a->daemon.is_gone && (a->child.pid == 0 || clock_boot_ms() >= a->defend_until_ms ||
                               stop_marker_get(a->config->socket) != STOP_MARKER_NONE))
         begin_arbiter_shutdown(a, SIGKILL, "the daemon has stopped");
     if (get_daemon_flag(a, "spare") &&
@@ -386,11 +379,11 @@ int arbiter_run(struct config *config, voter_main run)
     prctl(PR_SET_NAME, "holdfast-arbit");
     unsetenv("NOTIFY_SOCKET");
     loop_priority_raise();
-    for (unsigned tick = 1; !a.is_exiting || a.child != 0; tick++) {
+    for (unsigned tick = 1; !a.is_exiting || a.child.pid != 0; tick++) {
         bool was_challenged = arbitration_is_challenged(&a.arbitration);
 
         poll_own_daemon(&a);
-        if (a.child != 0 && !reap_witness(&a))
+        if (a.child.pid != 0 && !reap_witness(&a))
             supervise_witness(&a);
         else if (!a.is_exiting && a.daemon.answer != NULL && a.setting.uuid[0] != '\0')
             compete_for_disk(&a);

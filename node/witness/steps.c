@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/format/scan.h"
+#include "base/os/spawn.h"
 #include "net/auth/join_token.h"
 #include "net/client/client.h"
 #include "net/message.h"
@@ -173,37 +174,40 @@ static void on_test_connection(struct rpc_conn *conn, void *data)
     _exit(0);
 }
 
-/* Write to the pipe `ready` whether the port could be opened, and wait for a connection. */
-static void run_listener(const struct address *address, int ready)
+/* Print whether the port could be opened, and wait for a connection. */
+static void run_listener(const struct address *address)
 {
     static const struct rpc_handlers none;
     struct rpc_server *server;
     uv_loop_t loop;
 
-    setsid(); /* Outlive the setup step, whose process group the daemon kills. */
     alarm(LISTEN_S);
     uv_loop_init(&loop);
     uint32_t code =
         rpc_server_open(&loop, address, 0, NULL, &none, on_test_connection, NULL, &server);
-    close(STDERR_FILENO);
-    close(STDOUT_FILENO);
-    if (file_write_all(ready, &code, sizeof code) && code == 0)
+    if (file_write_all(STDOUT_FILENO, &code, sizeof code) && code == 0)
         uv_run(&loop, UV_RUN_DEFAULT);
     _exit(0);
 }
 
+/* The listener outlives the setup step, whose process group the daemon kills. */
 static uint32_t start_listener(const struct address *address)
 {
     uint32_t code = ERROR_GEN_FAILURE;
-    int ends[2];
+    const struct spawn_plan plan = {.output = SPAWN_PIPE,
+                                    .errors = SPAWN_NULL,
+                                    .output_bytes_max = sizeof code,
+                                    .group = SPAWN_OWN_SESSION,
+                                    .limit_ms = SPAWN_FOREVER};
+    struct spawn child;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return code;
-    if (fork() == 0)
-        run_listener(address, ends[1]);
-    close(ends[1]);
-    (void)!read(ends[0], &code, sizeof code);
-    close(ends[0]);
+    if (spawn_fork(&child, &plan))
+        run_listener(address);
+    while (!spawn_poll(&child, SPAWN_FOREVER) && child.output.len < sizeof code)
+        continue;
+    if (child.output.len == sizeof code)
+        memcpy(&code, child.output.data, sizeof code);
+    spawn_release(&child);
     return code;
 }
 

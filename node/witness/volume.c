@@ -4,18 +4,17 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <linux/mount.h>
-#include <spawn.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/log/log.h"
+#include "base/os/spawn.h"
 #include "resources/disk/block.h"
 #include "resources/disk/rescan.h"
 
@@ -197,33 +196,30 @@ bool volume_format(struct volume *v, const char *uuid)
     char features[] = "-Onone,has_journal,ext_attr,dir_index,filetype,extent,64bit,flex_bg,"
                       "sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum";
     /* Use 256-byte inodes: they store the file creation time, which generation_file.h needs. */
-    char *const argv[] = {"mkfs.ext4",
-                          "-qF",
-                          "-b4096",
-                          "-I256",
-                          "-N4096",
-                          "-m0",
-                          "-Enodiscard",
-                          "-eremount-ro",
-                          "-Lholdfast-witness",
-                          features,
-                          "-U",
-                          dashed,
-                          v->disk.path,
-                          NULL};
-    posix_spawn_file_actions_t actions;
-    int status;
-    pid_t pid;
+    const char *const argv[] = {"mkfs.ext4",
+                                "-qF",
+                                "-b4096",
+                                "-I256",
+                                "-N4096",
+                                "-m0",
+                                "-Enodiscard",
+                                "-eremount-ro",
+                                "-Lholdfast-witness",
+                                features,
+                                "-U",
+                                dashed,
+                                v->disk.path,
+                                NULL};
+    const struct spawn_plan plan = {
+        .argv = argv, .output = STDERR_FILENO, .limit_ms = SPAWN_FOREVER};
+    struct spawn mkfs;
 
     snprintf(dashed, sizeof dashed, "%.8s-%.4s-%.4s-%.4s-%.12s", uuid, uuid + 8, uuid + 12,
              uuid + 16, uuid + 20);
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-    int error = posix_spawnp(&pid, argv[0], &actions, NULL, argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    if (error != 0)
-        return volume_fail(v, "cannot run mkfs.ext4: %s. Install e2fsprogs", strerror(error));
-    return (waitpid(pid, &status, 0) == pid && status == 0) ||
+    spawn_run(&mkfs, &plan);
+    if (mkfs.error != 0)
+        return volume_fail(v, "cannot run mkfs.ext4: %s. Install e2fsprogs", strerror(mkfs.error));
+    return mkfs.status == 0 ||
            volume_fail(v, "mkfs.ext4 has failed on %s: read the kernel's log", v->disk.path);
 }
 

@@ -3,7 +3,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/prctl.h>
-#include <unistd.h>
 
 #include "api/witness.h"
 #include "base/log/log.h"
@@ -55,18 +54,15 @@ struct config witness_daemon_config(const struct config *host, uint32_t port, st
     return c;
 }
 
-pid_t witness_daemon_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
-                           voter_main run)
+bool witness_daemon_start(struct spawn *child, const struct config *host, uint32_t node,
+                          uint32_t port, int dir_fd, voter_main run)
 {
-    pid_t parent = getpid(), pid = fork();
+    const struct spawn_plan plan = {.parent_death_signal = SIGKILL, .limit_ms = SPAWN_FOREVER};
     struct arena a = {0};
 
-    if (pid != 0)
-        return pid;
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (!spawn_fork(child, &plan))
+        return child->error == 0;
     prctl(PR_SET_NAME, "holdfast-witn");
-    if (getppid() != parent)
-        _exit(1);
     /* Log under the witness's name, but still through the arbiter process's log writer. */
     (void)log_open(NULL, WITNESS_NAME, host->debug ? LOG_DEBUG_ : LOG_INFO_);
     name_cache_load(host->data_dir, false);

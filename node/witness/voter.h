@@ -3,8 +3,7 @@
 #ifndef HOLDFAST_NODE_WITNESS_VOTER_H
 #define HOLDFAST_NODE_WITNESS_VOTER_H
 
-#include <sys/types.h>
-
+#include "base/os/spawn.h"
 #include "node/config/config.h"
 
 enum { VOTER_EXIT_UNUSABLE = 71 }; /* The daemon's EXIT_UNUSABLE. */
@@ -17,8 +16,8 @@ char *witness_daemon_data_dir(int dir_fd, struct arena *a);
 /* Get the witness daemon's configuration, without data directory. Borrows from `host` and arena. */
 struct config witness_daemon_config(const struct config *host, uint32_t port, struct arena *a);
 /* Start the witness in the directory `dir_fd`, as a child that dies with this process. `node` is
- * the host's id. Returns as fork() does in the parent. */
-pid_t witness_daemon_start(const struct config *host, uint32_t node, uint32_t port, int dir_fd,
-                           voter_main run);
+ * the host's id. Returns false if no process can be started. */
+bool witness_daemon_start(struct spawn *child, const struct config *host, uint32_t node,
+                          uint32_t port, int dir_fd, voter_main run);
 
 #endif
