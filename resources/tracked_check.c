@@ -1,20 +1,18 @@
 #include "resources/tracked_check.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/clock.h"
 #include "base/format/track_values.h"
-#include "base/os/pidfd.h"
+#include "base/os/spawn.h"
 #include "base/os/tree.h"
 #include "resources/guardian/exec.h"
 #include "resources/os/probe.h"
@@ -26,61 +24,62 @@ struct check {
     const char *user, *tcp, *http, *command;
 };
 
-static void exit_unless_probe_passes(const struct check *c, const struct probe *p, int reason_fd)
+static void exit_unless_probe_passes(const struct check *c, const struct probe *p)
 {
     char why[REASON_BYTES];
     enum probe_result result = probe_run(p, c->timeout_ms, why, sizeof why);
 
     if (result == PROBE_PASSED)
         return;
-    dprintf(reason_fd, "%s", why);
+    dprintf(SPAWN_PASSED_FD, "%s", why);
     _exit((int)result);
 }
 
-/* Run one check. Only a probe writes its reason to `reason_fd`. */
-static _Noreturn void run_check(const struct check *c, int reason_fd)
+/* Run one check. Only a probe writes its reason to SPAWN_PASSED_FD. */
+static int run_check(const struct check *c)
 {
     static const char *const of_user[] = {"USER", "LOGNAME", "HOME"};
-    int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
     struct arena a = {0};
     struct probe p;
 
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-        dup2(nothing, fd);
     unsetenv("NOTIFY_SOCKET");
     for (size_t i = 0; c->user[0] != '\0' && i < COUNT(of_user); i++)
         unsetenv(of_user[i]);
     if (c->user[0] != '\0' && !exec_become_user(c->user)) {
-        dprintf(reason_fd, "TrackUser %s",
+        dprintf(SPAWN_PASSED_FD, "TrackUser %s",
                 errno == ENOENT ? "does not exist" : "needs a daemon that runs as root");
-        _exit(SHELL_CANNOT_EXECUTE);
+        return SHELL_CANNOT_EXECUTE;
     }
     if (c->tcp[0] != '\0' && probe_parse_tcp(c->tcp, &a, &p) == NULL)
-        exit_unless_probe_passes(c, &p, reason_fd);
+        exit_unless_probe_passes(c, &p);
     if (c->http[0] != '\0' && probe_parse_http(c->http, &a, &p) == NULL)
-        exit_unless_probe_passes(c, &p, reason_fd);
+        exit_unless_probe_passes(c, &p);
     if (c->command[0] == '\0')
-        _exit(EXIT_SUCCESS);
+        return EXIT_SUCCESS;
+    close(SPAWN_PASSED_FD);
     execl("/bin/sh", "sh", "-c", c->command, NULL);
-    _exit(SHELL_NOT_FOUND);
+    return SHELL_NOT_FOUND;
 }
 
-static void print_result(const siginfo_t *end, const char *reason)
+static void print_result(const struct spawn *end)
 {
-    bool cannot_run = end->si_status == SHELL_CANNOT_EXECUTE || end->si_status == SHELL_NOT_FOUND;
+    const char *reason = spawn_output(end);
+    bool cannot_run = end->status == SHELL_CANNOT_EXECUTE || end->status == SHELL_NOT_FOUND;
 
-    if (end->si_pid == 0)
+    if (end->error != 0)
+        printf(TRACK_VALUE_CANNOT_RUN "no process can be started: %s\n", strerror(end->error));
+    else if (end->timed_out)
         puts(TRACK_VALUE_FAILS "the check did not finish within TrackTimeout");
-    else if (end->si_code != CLD_EXITED)
-        printf(TRACK_VALUE_FAILS "TrackCommand was killed by signal %d\n", end->si_status);
-    else if (end->si_status == 0)
+    else if (end->signal != 0)
+        printf(TRACK_VALUE_FAILS "TrackCommand was killed by signal %d\n", end->signal);
+    else if (end->status == 0)
         puts(TRACK_VALUE_PASSES);
     else if (reason[0] != '\0')
         printf("%s%s\n", cannot_run ? TRACK_VALUE_CANNOT_RUN : TRACK_VALUE_FAILS, reason);
     else if (cannot_run)
         puts(TRACK_VALUE_CANNOT_RUN "the program of TrackCommand is missing or not executable");
     else
-        printf(TRACK_VALUE_FAILS "TrackCommand exited with status %d\n", end->si_status);
+        printf(TRACK_VALUE_FAILS "TrackCommand exited with status %d\n", end->status);
 }
 
 /* Kill all that the checks have left, and return how many processes have not exited yet. One that
@@ -88,47 +87,30 @@ static void print_result(const siginfo_t *end, const char *reason)
 static size_t kill_leftovers(void)
 {
     struct tree left = {0};
-    pid_t reaped;
-
-    while ((reaped = waitpid(-1, NULL, WNOHANG)) > 0)
-        continue;
-    size_t count = reaped == 0 ? tree_kill(&left, getpid(), NULL, 0) : 0;
+    size_t count = spawn_reap_all(NULL) ? tree_kill(&left, getpid(), NULL, 0) : 0;
 
     tree_release(&left);
     return count;
 }
 
-/* `ret->si_pid` is 0 after a timeout. */
-static void finish_check(const struct check *c, pid_t child, siginfo_t *ret)
-{
-    struct pollfd exited = {.fd = pidfd_of(child), .events = POLLIN};
-
-    poll(&exited, 1, (int)c->timeout_ms);
-    close(exited.fd);
-    *ret = (siginfo_t){0};
-    waitid(P_PID, (id_t)child, ret, WEXITED | WNOHANG);
-    kill_leftovers();
-}
-
 static void check_once(const struct check *c)
 {
-    char reason[REASON_BYTES] = "";
-    pid_t child = -1;
-    int ends[2] = {-1, -1};
-    siginfo_t end;
+    const struct spawn_plan plan = {.input = SPAWN_NULL,
+                                    .output = SPAWN_NULL,
+                                    .errors = SPAWN_NULL,
+                                    .passed = SPAWN_PIPE,
+                                    .closes_others = true,
+                                    .output_bytes_max = REASON_BYTES - 1,
+                                    .limit_ms = c->timeout_ms,
+                                    .give_up_ms = 1};
+    struct spawn child;
 
-    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0 && (child = fork()) == 0)
-        run_check(c, ends[1]);
-    if (child < 0) {
-        printf(TRACK_VALUE_CANNOT_RUN "no process can be started: %s\n", strerror(errno));
-    } else {
-        finish_check(c, child, &end);
-        if (read(ends[0], reason, sizeof reason - 1) < 0)
-            reason[0] = '\0';
-        print_result(&end, reason);
-    }
-    close(ends[0]);
-    close(ends[1]);
+    if (spawn_fork(&child, &plan))
+        _exit(run_check(c));
+    spawn_wait(&child, SPAWN_FOREVER);
+    kill_leftovers();
+    print_result(&child);
+    spawn_release(&child);
 }
 
 int tracked_check_main(char *const arguments[TRACKED_CHECK_ARGUMENTS])

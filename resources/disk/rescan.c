@@ -5,12 +5,11 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/os/spawn.h"
 #include "resources/disk/block.h"
 #include "resources/disk/multipath.h"
 #include "resources/disk/private.h"
@@ -31,8 +30,6 @@ static enum path_result rescan_path(const char *path, struct arena *a)
     const struct disk_command question = {.action = DISK_READ_SIZE};
     struct disk unread = {0};
 
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    closefrom(STDIN_FILENO); /* A hung child must not keep the caller's file locks. */
     int fd = open(block_device_path(path, a), O_RDONLY | O_NONBLOCK);
     if (fd >= 0 ? scsi_send(&unread, fd, &question) == DISK_UNAVAILABLE : errno == ENXIO)
         return PATH_SILENT;
@@ -44,35 +41,40 @@ static enum path_result rescan_path(const char *path, struct arena *a)
  * `*ret_path` is a path with the best result, unless that is PATH_SILENT. */
 static enum path_result rescan_paths(const char **paths, const char **ret_path, struct arena *a)
 {
-    uint64_t end_ms = clock_boot_ms() + RESCAN_MS;
+    /* A hung child must not keep the caller's file locks. */
+    const struct spawn_plan plan = {.input = SPAWN_NULL,
+                                    .output = SPAWN_NULL,
+                                    .errors = SPAWN_NULL,
+                                    .closes_others = true,
+                                    .parent_death_signal = SIGKILL,
+                                    .limit_ms = RESCAN_MS,
+                                    .excuses_cpu_wait = true,
+                                    .give_up_ms = 1};
+    uint64_t end_ms = UINT64_MAX;
     enum path_result best = PATH_SILENT;
-    pid_t children[PATHS_MAX];
+    struct spawn children[PATHS_MAX];
     unsigned count = 0, running = 0;
-    int status;
 
     for (; count < PATHS_MAX && paths[count] != NULL; count++) {
-        children[count] = fork();
-        if (children[count] == 0)
+        if (spawn_fork(&children[count], &plan))
             _exit((int)rescan_path(paths[count], a));
-        running += children[count] > 0;
+        running += children[count].pid != 0;
     }
     while (running > 0 && clock_boot_ms() < end_ms) {
         poll(NULL, 0, POLL_MS);
         for (unsigned i = 0; i < count; i++) {
-            if (children[i] <= 0 || waitpid(children[i], &status, WNOHANG) != children[i])
+            if (children[i].pid == 0 || !spawn_poll(&children[i], 0))
                 continue;
-            children[i] = 0;
             running--;
-            if (!WIFEXITED(status) || WEXITSTATUS(status) >= (int)best)
+            if (children[i].status < 0 || children[i].status >= (int)best)
                 continue;
-            best = (enum path_result)WEXITSTATUS(status);
+            best = (enum path_result)children[i].status;
             *ret_path = paths[i];
             end_ms = clock_boot_ms() + SLOW_PATH_MS;
         }
     }
     for (unsigned i = 0; i < count; i++)
-        if (children[i] > 0)
-            kill(children[i], SIGKILL);
+        spawn_stop(&children[i]);
     return best;
 }
 

@@ -1,89 +1,47 @@
 #include "resources/disk/tool.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include "base/bytes.h"
-#include "base/clock.h"
+#include "base/os/spawn.h"
 
-enum { OUTPUT_BYTES_MAX = 4 << 20, LINE_BYTES = 200, DYING_MS = 100 };
+enum { OUTPUT_BYTES_MAX = 4 << 20, LINE_BYTES = 200 };
 
-/* Exec the tool with /usr/sbin and /sbin added to PATH, since a daemon's PATH may lack them. */
-static _Noreturn void exec_tool(const char *const *argv, int output, pid_t parent, struct arena *a)
+/* A daemon's PATH may lack /usr/sbin and /sbin. */
+static const char *extend_path(void *arena)
 {
     const char *path = getenv("PATH");
 
-    /* Die with the caller, or the tool could register an old disk key after the next start. */
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent || dup2(output, STDOUT_FILENO) < 0 || dup2(output, STDERR_FILENO) < 0)
-        _exit(1);
-    closefrom(STDERR_FILENO + 1);
-    setenv("PATH", arena_printf(a, "%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin"), 1);
-    execvp(argv[0], (char *const *)(uintptr_t)argv);
-    _exit(TOOL_NOT_FOUND);
-}
-
-/* Read a tool's output until end of file. Returns false if `limit_ms` runs out first. */
-static bool read_output(int fd, unsigned limit_ms, struct bytes *output)
-{
-    uint64_t end_ms = clock_boot_ms() + limit_ms, now_ms;
-
-    while ((now_ms = clock_boot_ms()) < end_ms) {
-        char piece[4096];
-
-        if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)(end_ms - now_ms)) <= 0)
-            continue;
-        ssize_t n = read(fd, piece, sizeof piece);
-        if (n == 0)
-            return true;
-        if (n > 0 && output->len < OUTPUT_BYTES_MAX)
-            bytes_append(output, piece, (size_t)n);
-    }
-    return false;
-}
-
-static struct tool_output wait_for_tool(pid_t child, int fd, unsigned limit_ms, struct arena *a)
-{
-    struct tool_output r = {TOOL_NO_ANSWER, "timed out"};
-    struct bytes output = BYTES_INIT;
-    int status = -1;
-
-    if (read_output(fd, limit_ms, &output)) {
-        while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-            continue;
-        r.status = WIFEXITED(status) ? WEXITSTATUS(status) : TOOL_NO_ANSWER;
-        r.output = output.len > 0 ? arena_strndup(a, (const char *)output.data, output.len) : "";
-    } else {
-        kill(child, SIGKILL);
-        poll(NULL, 0, DYING_MS);
-        waitpid(child, NULL, WNOHANG);
-    }
-    bytes_release(&output);
-    return r;
+    setenv("PATH", arena_printf(arena, "%s:/usr/sbin:/sbin", path != NULL ? path : "/usr/bin:/bin"),
+           1);
+    return NULL;
 }
 
 struct tool_output tool_capture(const char *const *argv, unsigned limit_ms, struct arena *a)
 {
-    pid_t parent = getpid();
-    int ends[2];
+    const struct spawn_plan plan = {
+        .argv = argv,
+        .prepare = extend_path,
+        .data = a,
+        .output = SPAWN_PIPE,
+        .errors = SPAWN_TO_OUTPUT,
+        .closes_others = true,
+        .output_bytes_max = OUTPUT_BYTES_MAX,
+        /* Or the tool could register an old disk key after the next start. */
+        .parent_death_signal = SIGKILL,
+        .limit_ms = limit_ms,
+        .excuses_cpu_wait = true,
+        .give_up_ms = SPAWN_DYING_MS};
+    struct tool_output r = {TOOL_NO_ANSWER, "timed out"};
+    struct spawn s;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return (struct tool_output){TOOL_NO_ANSWER, strerror(errno)};
-    pid_t child = fork();
-    if (child == 0)
-        exec_tool(argv, ends[1], parent, a);
-    struct tool_output r = {TOOL_NO_ANSWER, strerror(errno)};
-    close(ends[1]);
-    if (child > 0)
-        r = wait_for_tool(child, ends[0], limit_ms, a);
-    close(ends[0]);
+    if (spawn_start(&s, &plan) != 0)
+        return (struct tool_output){TOOL_NO_ANSWER, strerror(s.error)};
+    spawn_wait(&s, SPAWN_FOREVER);
+    if (!s.timed_out)
+        r = (struct tool_output){s.status, arena_strdup(a, spawn_output(&s))};
+    spawn_release(&s);
     return r;
 }
 

@@ -11,8 +11,8 @@ struct tool_output {
     const char *output; /* Standard output and standard error, combined. */
 };
 
-/* Return after `limit_ms` at the latest, even if the tool hangs in the kernel. The tool dies with
- * the caller. */
+/* Return after `limit_ms`, even if the tool hangs in the kernel; its wait for a CPU does not count.
+ * The tool dies with the caller. */
 struct tool_output tool_capture(const char *const *argv, unsigned limit_ms, struct arena *a);
 #define TOOL_RUN(a, ...) tool_capture((const char *const[]){__VA_ARGS__, NULL}, TOOL_MS, a)
 /* Get the end of the tool's output as one short, printable line. */

@@ -10,13 +10,12 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/os/spawn.h"
 #include "base/os/tree.h"
 #include "resources/driver/claim.h"
 #include "resources/holds/mount_table.h"
@@ -166,18 +165,13 @@ static bool hide_processes_of_cluster(pid_t monitor, struct arena *a)
 /* Returns true in the child, and false in the parent once the child has exited. */
 static bool fork_and_wait(struct outcome *o)
 {
-    pid_t parent = getpid(), child = fork();
+    const struct spawn_plan plan = {.parent_death_signal = SIGKILL, .limit_ms = SPAWN_FOREVER};
+    struct spawn child;
 
-    if (child == 0) {
-        prctl(PR_SET_PDEATHSIG, SIGKILL);
-        if (getppid() != parent && getpid() != 1) /* PID 1 cannot see its parent. */
-            _exit(1);
+    if (spawn_fork(&child, &plan))
         return true;
-    }
-    if (child < 0)
-        o->error = errno;
-    while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR)
-        continue;
+    if (spawn_wait(&child, SPAWN_FOREVER) && child.error != 0)
+        o->error = child.error;
     return false;
 }
 

@@ -2,19 +2,18 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/format/escapes.h"
-#include "base/os/pidfd.h"
 #include "base/os/script_flaw.h"
+#include "base/os/spawn.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/secrets.h"
 #include "resources/guardian/exec.h"
@@ -28,79 +27,63 @@ void program_share_process_group(void)
     shares_group = true;
 }
 
-/* Replace this process by the program, which dies with `parent`. Returns only on failure. */
-static void exec_program(const struct program *p, pid_t parent)
+static const char *enter_environment(const struct program *p)
 {
     static const char *const inherited[] = {EXEC_USER_VARIABLES, NULL};
 
-    signal(SIGPIPE, SIG_DFL);
     for (const char *const *name = inherited; p->user != NULL && *name != NULL; name++)
         unsetenv(*name);
     for (const char *const *entry = p->environment; entry != NULL && *entry != NULL; entry++)
         putenv((char *)(uintptr_t)*entry);
-    if (p->user == NULL || exec_become_user(p->user)) {
-        /* A replacement driver process must not find this program still running. */
-        prctl(PR_SET_PDEATHSIG, SIGKILL);
-        if (getppid() == parent)
-            execvp(p->argv[0], (char *const *)(uintptr_t)p->argv);
-    }
+    return p->user == NULL || exec_become_user(p->user) ? NULL : "cannot change to its user";
 }
 
-static _Noreturn void exec_in_child(const struct program *p, int report, pid_t driver)
+static const char *prepare_program(void *program)
 {
-    if (!shares_group)
-        setpgid(0, 0);
     holds_record_program(GUARDIAN_DRIVER_HOLDS, getpid());
-    exec_program(p, driver);
-    int error = errno;
-    _exit(write(report, &error, sizeof error) > 0 ? 127 : 126);
+    return enter_environment(program);
 }
 
 int program_exec(const struct program *p)
 {
-    exec_program(p, getppid());
+    pid_t parent = getppid();
+
+    signal(SIGPIPE, SIG_DFL);
+    if (enter_environment(p) == NULL && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
+        getppid() == parent)
+        execvp(p->argv[0], (char *const *)(uintptr_t)p->argv);
     driver_log("%s cannot be run: %s", p->argv[0], strerror(errno));
-    return 127;
+    return SPAWN_NOT_RUN;
 }
 
-static bool wait_for_exit(pid_t child, uint64_t end_ms)
+/* Wait for the program for `limit_ms` of real time, and report progress if `p` asks for that.
+ * Returns false as soon as that time exceeds the TerminateBudget. */
+static bool wait_within_budget(const struct program *p, struct spawn *s)
 {
-    struct pollfd process = {.fd = pidfd_of(child), .events = POLLIN};
-    bool exited = false;
-    uint64_t now_ms;
+    uint32_t step_ms = p->within_budget != NULL ? BUDGET_POLL_MS : PROGRESS_MS;
+    uint64_t now_ms, end_ms = clock_boot_ms() + p->limit_ms, announce_ms = 0;
 
-    while (!exited && (now_ms = clock_boot_ms()) < end_ms) {
-        /* Without a pidfd, poll for the child's exit every 10 ms. */
-        uint64_t step_ms = process.fd < 0 ? 10 : 3600000;
-        siginfo_t info = {0};
-
-        poll(&process, 1, (int)(end_ms - now_ms < step_ms ? end_ms - now_ms : step_ms));
-        waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT);
-        exited = info.si_pid != 0;
-    }
-    if (process.fd >= 0)
-        close(process.fd);
-    return exited;
-}
-
-/* Like wait_for_exit(), but report progress and obey the TerminateBudget if `p` asks for that. */
-static bool wait_with_progress(const struct program *p, pid_t child, uint64_t end_ms,
-                               bool *overtaken)
-{
-    uint64_t step_ms = p->within_budget != NULL ? BUDGET_POLL_MS : PROGRESS_MS;
-    uint64_t now_ms, announce_ms = 0;
-
-    while (!*overtaken && (now_ms = clock_boot_ms()) < end_ms) {
+    while ((now_ms = clock_boot_ms()) < end_ms) {
         if (p->progress != NULL && now_ms >= announce_ms) {
             driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
             announce_ms = now_ms + PROGRESS_MS;
         }
-        if (wait_for_exit(child, end_ms - now_ms < step_ms ? end_ms : now_ms + step_ms))
+        if (spawn_wait(s, (uint32_t)MIN(step_ms, end_ms - now_ms)))
             return true;
-        *overtaken =
-            p->within_budget != NULL && driver_budget_ends_before(p->within_budget, end_ms);
+        if (p->within_budget != NULL && driver_budget_ends_before(p->within_budget, end_ms))
+            return false;
     }
-    return false;
+    return true;
+}
+
+/* The wait for a CPU may extend the time limit, but only while the lease lasts: afterwards the rest
+ * of the TerminateBudget is planned in real time. Returns false if the program must be killed. */
+static bool wait_while_lease_lasts(struct spawn *s)
+{
+    while (holds_lease_expiry_ms(GUARDIAN_DRIVER_HOLDS) == 0)
+        if (spawn_wait(s, BUDGET_POLL_MS))
+            return true;
+    return spawn_poll(s, 0);
 }
 
 off_t program_log_size(void)
@@ -140,38 +123,32 @@ void program_read_log(off_t from, char tail[PROGRAM_TAIL_BYTES])
 
 void program_run(const struct program *p, struct program_result *ret)
 {
-    uint64_t end_ms = clock_boot_ms() + p->limit_ms;
+    const struct spawn_plan plan = {
+        .argv = p->argv,
+        .prepare = prepare_program,
+        .data = (void *)(uintptr_t)p,
+        .group = shares_group ? SPAWN_SAME_GROUP : SPAWN_OWN_GROUP,
+        /* A replacement driver process must not find this program still running. */
+        .parent_death_signal = SIGKILL,
+        .limit_ms = p->limit_ms,
+        /* Without a guardian, the parent's own limit for the driver counts real time. */
+        .excuses_cpu_wait = !shares_group};
     off_t log_from = program_log_size();
-    pid_t driver = getpid(), child;
-    int report[2], status = 0;
+    struct spawn s;
 
-    *ret = (struct program_result){.status = -1};
-    if (pipe2(report, O_CLOEXEC | O_NONBLOCK) != 0) {
-        ret->error = errno;
+    *ret = (struct program_result){.error = spawn_start(&s, &plan), .status = -1};
+    if (ret->error != 0)
         return;
-    }
-    child = fork();
-    if (child == 0)
-        exec_in_child(p, report[1], driver);
-    ret->error = child < 0 ? errno : 0;
-    close(report[1]);
-    if (child > 0) {
-        ret->timed_out = !wait_with_progress(p, child, end_ms, &ret->overtaken);
-        if (ret->timed_out) {
-            kill(-child, SIGKILL);
-            kill(child, SIGKILL); /* The child may not have its own process group yet. */
-        }
-        while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-            continue;
-        holds_record_program(GUARDIAN_DRIVER_HOLDS, 0);
-        if (read(report[0], &ret->error, sizeof ret->error) <= 0 && WIFEXITED(status))
-            ret->status = WEXITSTATUS(status);
-        ret->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
-        program_read_log(log_from, ret->tail);
-        if (ret->status != 0 && !ret->timed_out)
-            ret->flaw = script_flaw(p->argv[0]);
-    }
-    close(report[0]);
+    ret->overtaken = !wait_within_budget(p, &s);
+    ret->timed_out = ret->overtaken || !wait_while_lease_lasts(&s) || s.timed_out;
+    spawn_stop(&s);
+    holds_record_program(GUARDIAN_DRIVER_HOLDS, 0);
+    ret->error = s.error;
+    ret->status = s.error == 0 ? s.status : -1;
+    ret->signal = s.signal;
+    program_read_log(log_from, ret->tail);
+    if (ret->status != 0 && !ret->timed_out)
+        ret->flaw = script_flaw(p->argv[0]);
 }
 
 const char *program_last_line(const struct program_result *r, const char *prefix, struct arena *a)

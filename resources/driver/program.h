@@ -19,7 +19,9 @@ struct program {
     const char *const *argv;        /* argv[0] is looked for in PATH; NULL after the last. */
     const char *const *environment; /* Variables added to the driver's environment, or NULL. */
     const char *user;               /* The user to run as; NULL: the driver's user. */
-    uint32_t limit_ms;              /* Timeout, after which the process group is killed. */
+    /* Timeout, after which the process group is killed. Under a guardian, the wait for a CPU does
+     * not count while the node has its lease. */
+    uint32_t limit_ms;
     /* A text for driver_progress(), or NULL. It is sent at the start and once a minute, so
      * that the default PendingTimeout does not cut a longer `limit_ms` short. */
     const char *progress;

@@ -1,18 +1,14 @@
 #include "resources/driver/standby_config_test.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/os/spawn.h"
 #include "base/text.h"
 #include "resources/driver/standby_config_complaint.h"
 #include "resources/driver/standby_question.h"
@@ -24,12 +20,12 @@
 #define SYSTEM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 #define TEMPORARY_DIRECTORY "/run/holdfast-test"
 
-enum { TEST_MS = 5000, POLL_MS = 100, OUTPUT_BYTES_MAX = 8192, QUOTE_BYTES_MAX = 300 };
+enum { TEST_MS = 5000, OUTPUT_BYTES_MAX = 8192, QUOTE_BYTES_MAX = 300 };
 
 struct test_run {
     const struct config_test *test;
     struct server_test command; /* `server` is NULL for a ConfigTestCommand. */
-    char output[OUTPUT_BYTES_MAX + 1];
+    const char *output;
     struct arena *a;
 };
 
@@ -132,7 +128,7 @@ static bool isolate(const struct test_run *r)
 }
 
 /* Returns only if the test cannot run. An operator's own test runs without isolation, too. */
-static enum config_test_outcome exec_test(const struct test_run *r, int output)
+static enum config_test_outcome exec_test(const struct test_run *r)
 {
     const struct standby_service *s = r->test->service;
     const char *directory = s->working_directory != NULL ? s->working_directory : "";
@@ -152,87 +148,45 @@ static enum config_test_outcome exec_test(const struct test_run *r, int output)
         return CONFIG_TEST_NOT_STARTED;
     if (!standby_may_run_as(geteuid(), program))
         return CONFIG_TEST_UNTRUSTED;
-    if (dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO) >= 0 &&
-        dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0)
-        execv(program, (char *const *)(uintptr_t)r->command.argv);
+    execv(program, (char *const *)(uintptr_t)r->command.argv);
     return CONFIG_TEST_NOT_STARTED;
 }
 
-static bool open_output(const struct testable_server *server, int ret[2])
-{
-    if (server == NULL || !server->needs_terminal)
-        return pipe2(ret, O_CLOEXEC) == 0;
-    ret[0] = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
-    if (ret[0] < 0)
-        return false;
-    ret[1] = unlockpt(ret[0]) == 0 ? open(ptsname(ret[0]), O_RDWR | O_NOCTTY | O_CLOEXEC) : -1;
-    if (ret[1] < 0)
-        close(ret[0]);
-    return ret[1] >= 0;
-}
-
-/* Keep the end of the output, where a fault follows any number of warnings. Returns false at its
- * end. */
-static bool read_output(struct test_run *r, int fd)
-{
-    size_t len = strlen(r->output);
-
-    if (len == OUTPUT_BYTES_MAX) {
-        const char *kept = strchrnul(r->output + len / 2, '\n');
-
-        len = strlen(kept);
-        memmove(r->output, kept, len + 1);
-    }
-    ssize_t got = read(fd, r->output + len, OUTPUT_BYTES_MAX - len);
-
-    r->output[len + (got > 0 ? (size_t)got : 0)] = '\0';
-    return got > 0;
-}
-
 /* The daemon kills what the test leaves behind, with the check's process group. */
-static enum config_test_outcome await_test(struct test_run *r, pid_t child, int fd)
-{
-    struct pollfd output = {.fd = fd, .events = POLLIN};
-    uint64_t end_ms = clock_boot_ms() + TEST_MS;
-    bool has_exited = false;
-    int status = -1;
-
-    while (clock_boot_ms() < end_ms) {
-        if (poll(&output, 1, has_exited ? 0 : output.fd < 0 ? 2 : POLL_MS) > 0)
-            output.fd = read_output(r, fd) ? fd : -1;
-        else if (has_exited)
-            break;
-        has_exited = has_exited || waitpid(child, &status, WNOHANG) == child;
-    }
-    if (has_exited)
-        return status == 0 ? CONFIG_TEST_PASSED : CONFIG_TEST_FAILED;
-    kill(child, SIGKILL);
-    return CONFIG_TEST_TIMED_OUT;
-}
-
 static enum config_test_outcome run_test(struct test_run *r)
 {
-    enum config_test_outcome outcome = CONFIG_TEST_NOT_STARTED;
-    enum config_test_outcome *obstacle =
-        mmap(NULL, sizeof *obstacle, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    int output[2];
+    const struct testable_server *server = r->command.server;
+    const struct spawn_plan plan = {
+        .input = SPAWN_NULL,
+        .output = server != NULL && server->needs_terminal ? SPAWN_TERMINAL : SPAWN_PIPE,
+        .errors = SPAWN_TO_OUTPUT,
+        .output_bytes_max = OUTPUT_BYTES_MAX,
+        .keeps_last_output = true, /* A fault follows any number of warnings. */
+        .limit_ms = TEST_MS,
+        .give_up_ms = SPAWN_DYING_MS};
+    enum config_test_outcome *shared =
+        mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct spawn test;
 
-    if (obstacle == MAP_FAILED)
-        return outcome;
-    if (open_output(r->command.server, output)) {
-        pid_t child = fork();
-
-        if (child == 0) {
-            *obstacle = exec_test(r, output[1]);
-            _exit(127);
-        }
-        close(output[1]);
-        outcome = child > 0 ? await_test(r, child, output[0]) : outcome;
-        outcome = *obstacle != CONFIG_TEST_NONE ? *obstacle : outcome;
-        close(output[0]);
+    if (shared == MAP_FAILED)
+        return CONFIG_TEST_NOT_STARTED;
+    if (spawn_fork(&test, &plan)) {
+        *shared = exec_test(r);
+        _exit(SPAWN_NOT_RUN);
     }
-    munmap(obstacle, sizeof *obstacle);
-    return outcome;
+    spawn_wait(&test, SPAWN_FOREVER);
+    enum config_test_outcome obstacle = test.error != 0 ? CONFIG_TEST_NOT_STARTED : *shared;
+
+    munmap(shared, sizeof *shared);
+    r->output = arena_strdup(r->a, spawn_output(&test));
+    if (test.output.len == OUTPUT_BYTES_MAX)
+        r->output = strchrnul(r->output, '\n');
+    spawn_release(&test);
+    if (obstacle != CONFIG_TEST_NONE)
+        return obstacle;
+    if (test.timed_out)
+        return CONFIG_TEST_TIMED_OUT;
+    return test.status == 0 ? CONFIG_TEST_PASSED : CONFIG_TEST_FAILED;
 }
 
 /* ---------------------------------------------------------------- the verdict */

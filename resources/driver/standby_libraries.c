@@ -7,15 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/os/spawn.h"
 #include "base/text.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
 
-enum { LOADER_SECONDS = 3, OUTPUT_BYTES_MAX = 64 << 10, SEGMENTS_MAX = 64, NAME_CHARS_MAX = 100 };
+enum { LOADER_MS = 3000, OUTPUT_BYTES_MAX = 64 << 10, SEGMENTS_MAX = 64, NAME_CHARS_MAX = 100 };
 enum { DYNAMIC_ENTRIES_MAX = 1024 };
 
 /* Get the interpreter that a script names, or else `program`. */
@@ -87,9 +87,8 @@ static bool group_may_provide_files(const struct value *question)
 
 /* Of the service's variables only LD_LIBRARY_PATH is passed on: LD_AUDIT would run code. */
 static _Noreturn void exec_loader(const struct standby_service *s, const char *loader,
-                                  const char *program, int output, struct arena *a)
+                                  const char *program, struct arena *a)
 {
-    alarm(LOADER_SECONDS);
     standby_load_service_environment(s);
     const char *path = getenv("LD_LIBRARY_PATH");
     char *const environment[] = {path != NULL ? arena_printf(a, "LD_LIBRARY_PATH=%s", path) : NULL,
@@ -100,9 +99,6 @@ static _Noreturn void exec_loader(const struct standby_service *s, const char *l
         (s->working_directory != NULL && s->working_directory[0] == '/' &&
          chdir(s->working_directory) != 0 && path != NULL))
         _exit(0);
-    dup2(output, STDOUT_FILENO);
-    dup2(output, STDERR_FILENO);
-    close_range(STDERR_FILENO + 1, ~0U, 0);
     execle(loader, loader, "--list", program, (char *)NULL, environment);
     _exit(0);
 }
@@ -110,21 +106,18 @@ static _Noreturn void exec_loader(const struct standby_service *s, const char *l
 static const char *run_loader(const struct standby_service *s, const char *loader,
                               const char *program, struct arena *a)
 {
-    struct bytes output = BYTES_INIT;
-    int ends[2];
+    const struct spawn_plan plan = {.output = SPAWN_PIPE,
+                                    .errors = SPAWN_TO_OUTPUT,
+                                    .closes_others = true,
+                                    .output_bytes_max = OUTPUT_BYTES_MAX,
+                                    .limit_ms = LOADER_MS};
+    struct spawn child;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return "";
-    pid_t child = fork();
-    if (child == 0)
-        exec_loader(s, loader, program, ends[1], a);
-    close(ends[1]);
-    file_load_fd(ends[0], OUTPUT_BYTES_MAX, &output);
-    close(ends[0]);
-    if (child > 0)
-        waitpid(child, NULL, 0);
-    const char *text = output.len > 0 ? arena_strndup(a, (char *)output.data, output.len) : "";
-    bytes_release(&output);
+    if (spawn_fork(&child, &plan))
+        exec_loader(s, loader, program, a);
+    spawn_wait(&child, SPAWN_FOREVER);
+    const char *text = arena_strdup(a, spawn_output(&child));
+    spawn_release(&child);
     return text;
 }
 

@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/file.h"
 #include "base/os/script_flaw.h"
+#include "base/os/spawn.h"
 #include "net/msgpack.h"
 #include "resources/holds/mount_table.h"
 #include "resources/os/foreign_text.h"
@@ -128,19 +128,17 @@ const char *standby_check_exec_permission(const struct value *question, const ch
     const struct passwd *account = user[0] != '\0' ? getpwnam(user) : NULL;
     const struct group *named = group[0] != '\0' ? getgrnam(group) : NULL;
     char head[3] = "";
-    int status = 0;
+    struct spawn child;
 
     if (account == NULL || path[0] != '/' || dependency_may_create_path(question, path))
         return NULL;
     uid_t uid = account->pw_uid;
     gid_t gid = named != NULL ? named->gr_gid : account->pw_gid;
     bool is_script = file_read_prefix(path, head, sizeof head) > 0 && strcmp(head, "#!") == 0;
-    pid_t child = fork();
-    if (child == 0)
+    if (spawn_fork(&child, &(struct spawn_plan){.limit_ms = SPAWN_FOREVER}))
         _exit(initgroups(user, gid) == 0 && setgid(gid) == 0 && setuid(uid) == 0 &&
               access(path, is_script ? R_OK | X_OK : X_OK) != 0 && errno == EACCES);
-    if (child < 0 || waitpid(child, &status, 0) != child || !WIFEXITED(status) ||
-        WEXITSTATUS(status) == 0)
+    if (spawn_wait(&child, SPAWN_FOREVER) && child.status != 1)
         return NULL;
     return arena_printf(a, "the user %s may not execute the program %s", user, path);
 }

@@ -11,12 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/digest.h"
+#include "base/os/spawn.h"
 #include "base/text.h"
 #include "resources/driver/standby_certificate.h"
 #include "resources/driver/standby_paths.h"
@@ -27,7 +27,7 @@
 
 /* The daemon reads 10 KiB of a check's output. */
 enum { OBSERVATIONS_MAX = 96, TEXTS_MAX = 12, TEXT_BYTES_MAX = 350 };
-enum { CERTIFICATES_MAX = 64, OBSERVE_SECONDS = 3, GROUPS_MAX = 1024 };
+enum { CERTIFICATES_MAX = 64, OBSERVE_MS = 3000, GROUPS_MAX = 1024 };
 
 struct observer {
     const struct standby_service *service;
@@ -411,12 +411,11 @@ static void print_observations(const struct observer *o)
 void standby_observe_service(const struct standby_service *s)
 {
     bool is_due = value_is_true(s->question, "observe") && !value_is_true(s->question, "observed");
-    pid_t child = is_due ? fork() : -1;
+    struct spawn child = {0};
 
-    if (child == 0) {
+    if (is_due && spawn_fork(&child, &(struct spawn_plan){.limit_ms = OBSERVE_MS})) {
         struct observer o = {.service = s};
 
-        alarm(OBSERVE_SECONDS);
         if (!standby_become_service_user(s))
             _exit(0);
         observe_own_directories(&o);
@@ -426,6 +425,5 @@ void standby_observe_service(const struct standby_service *s)
         print_observations(&o);
         _exit(0);
     }
-    if (child > 0)
-        waitpid(child, NULL, 0);
+    spawn_wait(&child, SPAWN_FOREVER);
 }

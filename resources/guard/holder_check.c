@@ -4,12 +4,11 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/os/spawn.h"
 #include "resources/disk/block.h"
 #include "resources/disk/rescan.h"
 #include "resources/disk/reservation.h"
@@ -26,8 +25,7 @@ struct finding {
 };
 
 /* Each driver process serves one resource, so its state is in static variables. */
-static pid_t child;
-static int answer = -1; /* Pipe from the child, which writes its struct finding. */
+static struct spawn child; /* It writes its struct finding. */
 static struct finding found;
 
 static bool wait_for_disk_resource_lock(struct driver *d, const char *directory, uint64_t key)
@@ -75,8 +73,7 @@ static enum disk_result check_disk_reservation(struct driver *d, const char *dir
     return result == DISK_OK ? disk_probe_write(disk, thorough) : result;
 }
 
-static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool thorough,
-                                           int output)
+static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool thorough)
 {
     const char *top = block_directory(device, &d->call);
     bool is_volume =
@@ -85,9 +82,6 @@ static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool 
 
     found.free_disk[0] = '\0';
     found.is_complete = true;
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    dup2(output, STDOUT_FILENO);
-    closefrom(STDERR_FILENO + 1); /* A hung child must not keep the driver's file locks. */
     for (const char **one = block_underlying_disks(top, &d->call); *one != NULL; one++) {
         enum disk_result result = check_disk_reservation(d, *one, thorough, is_volume, &disk);
 
@@ -101,30 +95,26 @@ static _Noreturn void check_disks_and_exit(struct driver *d, dev_t device, bool 
     _exit(write(STDOUT_FILENO, &found, sizeof found) < 0);
 }
 
+/* A hung child is not replaced, so at most one exists. It must not keep the driver's file locks. */
 static void start_check_process(struct driver *d, dev_t device, bool thorough)
 {
-    int ends[2];
+    const struct spawn_plan plan = {.output = SPAWN_PIPE,
+                                    .closes_others = true,
+                                    .output_bytes_max = sizeof found,
+                                    .parent_death_signal = SIGKILL,
+                                    .limit_ms = SPAWN_FOREVER};
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return;
-    child = fork();
-    if (child == 0)
-        check_disks_and_exit(d, device, thorough, ends[1]);
-    close(ends[1]);
-    if (child > 0)
-        answer = ends[0];
-    else
-        close(ends[0]);
+    if (spawn_fork(&child, &plan))
+        check_disks_and_exit(d, device, thorough);
 }
 
-static void read_check_result(int wait_ms)
+static void read_check_result(uint32_t wait_ms)
 {
-    if (answer < 0 || poll(&(struct pollfd){.fd = answer, .events = POLLIN}, 1, wait_ms) <= 0 ||
-        read(answer, &found, sizeof found) < 0)
+    if (!spawn_wait(&child, wait_ms))
         return;
-    close(answer);
-    answer = -1;
-    waitpid(child, NULL, 0);
+    if (child.output.len == sizeof found)
+        memcpy(&found, child.output.data, sizeof found);
+    spawn_release(&child);
 }
 
 /* Unreserved disks are checked only for a "Physical Disk": a "File System" has a write test. */
@@ -138,7 +128,7 @@ enum driver_outcome check_reservation_is_held(struct driver *d, dev_t device, bo
 {
     read_check_result(0);
     warnings_drop_resolved();
-    if (needs_reservation_check(d, thorough) && answer < 0 && found.loss[0] == '\0') {
+    if (needs_reservation_check(d, thorough) && child.pid == 0 && found.loss[0] == '\0') {
         start_check_process(d, device, thorough);
         read_check_result(ANSWER_MS);
     }

@@ -1,24 +1,18 @@
 #include "resources/guardian/stale_stop.h"
 
-#include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/os/spawn.h"
 #include "resources/guardian/exec.h"
 #include "resources/os/environment_file.h"
 #include "resources/os/realtime.h"
 #include "resources/os/unit_words.h"
-
-enum { POLL_MS = 20 };
 
 static bool is_set(const char *text)
 {
@@ -58,13 +52,17 @@ static void redirect_to_log(const char *path)
     dup2(STDOUT_FILENO, STDERR_FILENO);
 }
 
-/* Returns only on failure, with errno, and says which step has failed. */
-static const char *exec_stop(const struct stale_stop *s, pid_t parent, struct arena *a)
-{
-    sigset_t none;
+struct stop_run {
+    const struct stale_stop *stop;
+    struct spawn_plan plan;
+    struct arena *a;
+};
 
-    if (!s->shares_group)
-        setpgid(0, 0);
+static const char *prepare_stop(void *data)
+{
+    struct stop_run *r = data;
+    const struct stale_stop *s = r->stop;
+
     if (s->log != NULL)
         redirect_to_log(s->log);
     realtime_leave();
@@ -74,58 +72,25 @@ static const char *exec_stop(const struct stale_stop *s, pid_t parent, struct ar
         return "cannot change to its user or group";
     if (chdir(s->directory) != 0)
         return "cannot enter its working directory";
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    for (int number = 1; number < NSIG; number++)
-        signal(number, SIG_DFL);
-    if (getppid() == parent)
-        execvp(s->program,
-               (char *const *)(uintptr_t)(s->expands ? unit_words_expand(s->argv, a) : s->argv));
-    return "cannot be run";
-}
-
-static bool wait_until(pid_t child, uint64_t end_ms, int *ret_status)
-{
-    while (waitpid(child, ret_status, WNOHANG) == 0) {
-        if (clock_boot_ms() >= end_ms) {
-            kill(-child, SIGKILL);
-            kill(child, SIGKILL);
-            waitpid(child, ret_status, 0);
-            return false;
-        }
-        poll(NULL, 0, POLL_MS);
-    }
-    return true;
+    if (s->expands)
+        r->plan.argv = unit_words_expand(s->argv, r->a);
+    return NULL;
 }
 
 const char *stale_stop_run(const struct stale_stop *s, struct arena *a)
 {
-    char failure[200] = "";
-    int report[2], status = -1;
-    pid_t parent = getpid();
+    struct stop_run r = {.stop = s, .a = a};
+    struct spawn child;
 
-    if (pipe2(report, O_CLOEXEC | O_NONBLOCK) != 0)
-        return arena_printf(a, "cannot be run: %s", strerror(errno));
-    pid_t child = _Fork(); /* A guardian's child must not run libuv's fork handlers. */
-    if (child == 0) {
-        const char *step = exec_stop(s, parent, a);
-
-        dprintf(report[1], "%s: %s", step, strerror(errno));
-        _exit(127);
-    }
-    if (child < 0)
-        dprintf(report[1], "cannot be run: %s", strerror(errno));
-    close(report[1]);
-    bool is_in_time = child < 0 || wait_until(child, clock_boot_ms() + s->timeout_ms, &status);
-    bool has_not_run = read(report[0], failure, sizeof failure - 1) > 0;
-
-    close(report[0]);
-    if (has_not_run)
-        return arena_strdup(a, failure);
-    if (!is_in_time)
-        return "timed out";
-    if (WIFSIGNALED(status))
-        return arena_printf(a, "was killed by signal %d", WTERMSIG(status));
-    return status == 0 ? NULL : arena_printf(a, "exited with status %d", WEXITSTATUS(status));
+    r.plan = (struct spawn_plan){.argv = s->argv,
+                                 .path = s->program,
+                                 .prepare = prepare_stop,
+                                 .data = &r,
+                                 .group = s->shares_group ? SPAWN_SAME_GROUP : SPAWN_OWN_GROUP,
+                                 .parent_death_signal = SIGKILL,
+                                 .skips_fork_handlers = true, /* This may be a guardian's child. */
+                                 .limit_ms = s->timeout_ms,
+                                 .excuses_cpu_wait = !s->shares_group};
+    spawn_run(&child, &r.plan);
+    return spawn_describe_failure(&child, a);
 }

@@ -5,13 +5,13 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/os/reset_mark.h"
+#include "base/os/spawn.h"
 #include "resources/os/process_setup.h"
 #include "resources/os/realtime.h"
 
@@ -54,35 +54,31 @@ static _Noreturn void serve_requests(const char *dir, int link)
     _exit(0);
 }
 
-static _Noreturn void writer_main(const char *dir, int link, int lock_fd)
+static _Noreturn void writer_main(const char *dir)
 {
     static const int ignored[] = {SIGHUP, SIGINT, SIGTERM, SIGPIPE};
-    const int keep[] = {link, lock_fd};
 
     for (size_t i = 0; i < COUNT(ignored); i++)
         signal(ignored[i], SIG_IGN);
-    self_close_fds_except(keep, COUNT(keep));
     self_set_process_title("hf-mark", NULL);
     realtime_follow();
-    serve_requests(dir, link);
+    serve_requests(dir, STDIN_FILENO);
 }
 
 /* Start the marker file's writer process. Returns whether it runs. Like the process of
  * base/log/writer.h, it is not a child of this process. */
 static bool start_detached_writer(const char *dir, int link, int lock_fd)
 {
-    pid_t child = fork();
-    int status = 0;
+    const struct spawn_plan plan = {.input = spawn_fd(link),
+                                    .passed = spawn_fd(lock_fd),
+                                    .closes_others = true,
+                                    .is_detached = true,
+                                    .limit_ms = SPAWN_FOREVER};
+    struct spawn child;
 
-    if (child == 0) {
-        pid_t writer = fork();
-        if (writer == 0)
-            writer_main(dir, link, lock_fd);
-        _exit(writer < 0);
-    }
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        ;
-    return child > 0 && status == 0;
+    if (spawn_fork(&child, &plan))
+        writer_main(dir);
+    return spawn_wait(&child, SPAWN_FOREVER) && child.status == 0;
 }
 
 /* ------------------------------------------------------------------- the monitor */

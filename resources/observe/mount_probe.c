@@ -6,14 +6,12 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/statvfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "resources/os/process_setup.h"
+#include "base/os/spawn.h"
 
 enum { ANSWER_MS = 3000, LOCK_TRIES = 20, LOCK_PAUSE_MS = 50 };
 
@@ -30,27 +28,20 @@ static bool take_lock(int lock)
 
 static bool child_gets_answer(const char *mount_point, int lock)
 {
-    struct statvfs volume;
-    int alive[2];
+    /* A hung child must not keep this process's output open: the daemon waits for its end. */
+    const struct spawn_plan plan = {.input = SPAWN_NULL,
+                                    .output = SPAWN_NULL,
+                                    .errors = SPAWN_NULL,
+                                    .passed = lock,
+                                    .closes_others = true,
+                                    .limit_ms = ANSWER_MS,
+                                    .excuses_cpu_wait = true,
+                                    .give_up_ms = SPAWN_DYING_MS};
+    struct spawn child;
 
-    if (pipe2(alive, O_CLOEXEC) != 0)
-        return true;
-    pid_t child = fork();
-    if (child == 0) {
-        self_close_fds_except((const int[]){lock, alive[1]}, 2);
-        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-            close(fd); /* The daemon waits for the end of the output. */
-        _exit(statvfs(mount_point, &volume) != 0);
-    }
-    close(alive[1]);
-    bool has_exited = poll(&(struct pollfd){.fd = alive[0]}, 1, ANSWER_MS) != 0;
-
-    close(alive[0]);
-    if (child > 0 && has_exited)
-        waitpid(child, NULL, 0);
-    else if (child > 0)
-        kill(child, SIGKILL);
-    return has_exited;
+    if (spawn_fork(&child, &plan))
+        _exit(statvfs(mount_point, &(struct statvfs){0}) != 0);
+    return spawn_wait(&child, SPAWN_FOREVER) && !child.timed_out;
 }
 
 bool mount_responds(const struct mount_entry *m, const char *dir)

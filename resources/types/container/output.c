@@ -4,12 +4,12 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <sys/file.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/os/spawn.h"
 #include "resources/guardian/guardian.h"
 #include "resources/holds/process.h"
 #include "resources/types/container/engine.h"
@@ -82,15 +82,18 @@ void output_start_copy(struct driver *d, const struct container_facts *facts, ui
 {
     struct follower f = {facts, {(time_t)(since_ms / 1000), (long)(since_ms % 1000) * 1000000}};
     int fd = take_log_follower_lock(d);
+    struct spawn child;
 
     if (fd < 0)
         return;
-    waitpid(-1, NULL, WNOHANG); /* Reap an earlier log follower process. */
-    if (fork() == 0) {
-        setpgid(0, 0); /* Leave the driver's process group, which is killed when it exits. */
+    spawn_reap_all(NULL); /* Reap an earlier log follower process. */
+    /* Leave the driver's process group, which is killed when the driver exits. */
+    if (spawn_fork(&child,
+                   &(struct spawn_plan){.group = SPAWN_OWN_GROUP, .limit_ms = SPAWN_FOREVER})) {
         close(GUARDIAN_DRIVER_LINK);
         run_log_follower(d, &f);
     }
+    spawn_release(&child);
     close(fd);
 }
 

@@ -276,7 +276,7 @@ static enum driver_outcome maintain_dns_records(struct driver *d)
 {
     const char *why;
 
-    if (nsupdate.pid != 0 && nsupdate_has_exited(&nsupdate, &d->call, &why))
+    if (nsupdate.child.pid != 0 && nsupdate_has_exited(&nsupdate, &d->call, &why))
         handle_nsupdate_result(d, why);
     refresh_desired_dns_records(d);
     /* In maintenance mode, leave the DNS records to the administrator. */
@@ -284,7 +284,7 @@ static enum driver_outcome maintain_dns_records(struct driver *d)
         is_awaited = false;
         driver_drop_notice(TOPIC_UNREGISTERED);
     }
-    if (nsupdate.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
+    if (nsupdate.child.pid == 0 && update != NULL && clock_boot_ms() >= due_ms &&
         holds_lease_expiry_ms(d->holds) == 0 && !driver_in_maintenance())
         start_nsupdate_attempt(d);
     driver_schedule_wakeup(POLL_MS);

@@ -1,18 +1,13 @@
 #include "resources/types/name/nsupdate.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/array.h"
-#include "base/clock.h"
 #include "base/file.h"
 #include "resources/driver/driver.h"
 #include "resources/os/secret_values.h"
@@ -23,6 +18,7 @@
     "thaw` if the zone is frozen"
 
 enum { EXIT_EXPLAINED = 125 }; /* Exit status of a child that printed Holdfast's own error. */
+enum { OUTPUT_BYTES_MAX = 4095 };
 
 /* Messages for nsupdate's errors; the first match wins. A malformed key is listed first, since
  * nsupdate continues without the key. */
@@ -73,14 +69,11 @@ static const char *create_memory_file(const char *bytes, size_t len, struct aren
 
 /* nsupdate dies with the driver. It sends an update of more than 512 bytes by TCP, which the kernel
  * may still retransmit after that: see the invariant in driver.c. */
-static _Noreturn void exec_nsupdate(const char *script, const char *const *items, pid_t driver)
+static _Noreturn void exec_nsupdate(const char *script, const char *const *items)
 {
     struct secrets secrets = {0};
     struct arena a = {0};
 
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != driver)
-        _exit(EXIT_FAILURE);
     if (!secrets_read_credentials(&secrets, items))
         exit_with_error(secrets.why);
     const struct secret *key = secrets.first;
@@ -99,53 +92,39 @@ static _Noreturn void exec_nsupdate(const char *script, const char *const *items
 bool nsupdate_start(struct nsupdate *n, const char *script, const char *const *secrets,
                     uint32_t limit_ms)
 {
-    pid_t driver = getpid();
-    int ends[2];
+    /* Do not wait long for a killed nsupdate: it may hang in the file system that holds the key. */
+    const struct spawn_plan plan = {.output = SPAWN_PIPE,
+                                    .errors = SPAWN_TO_OUTPUT,
+                                    .output_bytes_max = OUTPUT_BYTES_MAX,
+                                    .parent_death_signal = SIGKILL,
+                                    .limit_ms = limit_ms,
+                                    .give_up_ms = 1};
 
-    while (waitpid(-1, NULL, WNOHANG) > 0) /* Reap what nsupdate_kill() has killed. */
-        continue;
-    if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0)
+    spawn_reap_all(NULL); /* Reap the earlier runs that were given up. */
+    n->is_signed = secrets[0] != NULL;
+    if (spawn_fork(&n->child, &plan))
+        exec_nsupdate(script, secrets);
+    errno = n->child.error;
+    if (errno != 0)
         return false;
-    pid_t child = fork();
-    if (child == 0) {
-        dup2(ends[1], STDOUT_FILENO);
-        dup2(ends[1], STDERR_FILENO);
-        exec_nsupdate(script, secrets, driver);
-    }
-    close(ends[1]);
-    if (child < 0) {
-        close(ends[0]);
-        return false;
-    }
-    *n = (struct nsupdate){.pid = child,
-                           .fd = ends[0],
-                           .end_ms = clock_boot_ms() + limit_ms,
-                           .is_signed = secrets[0] != NULL};
-    driver_watch_fd(n->fd);
+    driver_watch_fd(n->child.fd);
     return true;
 }
 
-static void close_nsupdate_output(struct nsupdate *n)
-{
-    driver_unwatch_fd(n->fd);
-    close(n->fd);
-    n->pid = 0;
-}
-
-/* Do not wait for the exit: nsupdate may hang in the file system that holds the TSIG key. */
 void nsupdate_kill(struct nsupdate *n)
 {
-    if (n->pid == 0)
-        return;
-    kill(n->pid, SIGKILL);
-    close_nsupdate_output(n);
+    if (n->child.pid != 0)
+        driver_unwatch_fd(n->child.fd);
+    spawn_stop(&n->child);
 }
 
-static const char *explain_nsupdate_failure(const struct nsupdate *n, int status, struct arena *a)
+static const char *explain_nsupdate_failure(const struct nsupdate *n, struct arena *a)
 {
-    const char *output = n->output, *refusal = strstr(output, REFUSAL);
+    const char *output = spawn_output(&n->child), *refusal = strstr(output, REFUSAL);
 
-    if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_EXPLAINED)
+    if (n->child.timed_out)
+        return NSUPDATE_NO_ANSWER;
+    if (n->child.status == EXIT_EXPLAINED)
         return arena_printf(a, "%s", output);
     if (!n->is_signed && strstr(output, "REFUSED") != NULL)
         return UNSIGNED_REFUSED;
@@ -161,32 +140,19 @@ static const char *explain_nsupdate_failure(const struct nsupdate *n, int status
 
 bool nsupdate_has_exited(struct nsupdate *n, struct arena *a, const char **ret_error)
 {
-    ssize_t got;
-    int status = 0;
-
-    while ((got = read(n->fd, n->output + n->len, sizeof n->output - 1 - n->len)) > 0)
-        n->len += (size_t)got;
-    if (got < 0 && clock_boot_ms() < n->end_ms)
+    if (!spawn_poll(&n->child, 0))
         return false;
-    if (got < 0) {
-        nsupdate_kill(n);
-        *ret_error = NSUPDATE_NO_ANSWER;
-        return true;
-    }
-    if (n->len == sizeof n->output - 1) /* The buffer is full, and nsupdate may still run. */
-        kill(n->pid, SIGKILL);
-    waitpid(n->pid, &status, 0);
-    close_nsupdate_output(n);
-    *ret_error = status == 0 ? NULL : explain_nsupdate_failure(n, status, a);
+    driver_unwatch_fd(n->child.fd);
+    *ret_error = n->child.status == 0 ? NULL : explain_nsupdate_failure(n, a);
+    spawn_release(&n->child);
     return true;
 }
 
 const char *nsupdate_wait(struct nsupdate *n, struct arena *a)
 {
-    enum { POLL_MS = 100 };
-    const char *why;
+    const char *why = NULL;
 
-    while (!nsupdate_has_exited(n, a, &why))
-        poll(&(struct pollfd){.fd = n->fd, .events = POLLIN}, 1, POLL_MS);
+    spawn_wait(&n->child, SPAWN_FOREVER);
+    nsupdate_has_exited(n, a, &why);
     return why;
 }

@@ -4,8 +4,7 @@
 #ifndef HOLDFAST_RESOURCES_TYPES_NAME_NSUPDATE_H
 #define HOLDFAST_RESOURCES_TYPES_NAME_NSUPDATE_H
 
-#include <sys/types.h>
-
+#include "base/os/spawn.h"
 #include "base/value.h"
 
 #define NSUPDATE_MISSING \
@@ -16,12 +15,8 @@
 
 /* One run of nsupdate. Zeroed: none is running. */
 struct nsupdate {
-    pid_t pid; /* 0: nsupdate is not running. */
-    int fd;    /* The output of nsupdate, which wakes the driver. */
-    uint64_t end_ms;
+    struct spawn child; /* Its `pid` is 0 unless nsupdate is running. */
     bool is_signed;
-    size_t len;
-    char output[4096];
 };
 
 bool nsupdate_is_installed(struct arena *a);

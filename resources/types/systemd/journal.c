@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <systemd/sd-journal.h>
 #include <time.h>
 #include <unistd.h>
@@ -13,6 +12,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/format/shell_quote.h"
+#include "base/os/spawn.h"
 #include "resources/driver/secrets.h"
 #include "resources/schema/quote.h"
 #include "resources/types/systemd/gate.h"
@@ -154,7 +154,7 @@ static _Noreturn void copy_journal_until_stopped(struct copy *c)
 /* ----------------------------------------------------------------- the driver */
 
 static struct {
-    pid_t pid;
+    struct spawn process;
     int link;
     char lines[QUOTED_LINES][QUOTED_BYTES]; /* The unit's last output, for failure messages. */
 } child = {.link = -1};
@@ -175,13 +175,13 @@ void journal_start_copying(struct driver *d, const char *unit)
     struct copy c = {.unit = unit, .cursor_file_path = cursor_file_path(d)};
     int ends[2];
 
-    if ((child.pid > 0 && waitpid(child.pid, NULL, WNOHANG) == 0) ||
+    if (!spawn_poll(&child.process, 0) ||
         socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
         return;
-    child.pid = fork();
-    if (child.pid == 0) {
-        dup2(ends[1], STDIN_FILENO);
-        close_range(STDERR_FILENO + 1, ~0U, 0); /* The unit locks must end with the driver. */
+    /* The unit locks must end with the driver, so the child gets no other descriptor. */
+    if (spawn_fork(&child.process, &(struct spawn_plan){.input = ends[1],
+                                                        .closes_others = true,
+                                                        .limit_ms = SPAWN_FOREVER})) {
         if (!file_read_line(c.cursor_file_path, c.position, sizeof c.position))
             snprintf(c.position, sizeof c.position, "@%" PRIu64 "000", clock_wall_ms());
         copy_journal_until_stopped(&c);

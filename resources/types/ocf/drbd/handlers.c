@@ -7,6 +7,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "base/os/spawn.h"
 #include "base/text.h"
 #include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/drbd/drbd.h"
@@ -373,14 +374,17 @@ int drbd_unfence_peer(void)
  * is lost just then. Afterwards, unfence the replicas that are still up to date. */
 static const char *fence_and_resume(struct handler *h)
 {
+    static const char *const resume[] = {"/bin/sh", "-c", DRBDADM "resume-io \"$DRBD_RESOURCE\"",
+                                         NULL};
+    struct spawn shell;
+
     if (!lock_env_file(h, LOCK_EX))
         return "cannot lock the file for DRBD's handlers";
     read_drbd_state(h);
     const char *why = fence_peers(h, peer_may_have_replica);
     if (why != NULL)
         return why;
-    /* NOLINTNEXTLINE(cert-env33-c): a constant. */
-    if (system(DRBDADM "resume-io \"$DRBD_RESOURCE\"") != 0)
+    if (!spawn_run(&shell, &(struct spawn_plan){.argv = resume, .limit_ms = SPAWN_FOREVER}))
         return "`drbdadm resume-io` has failed";
     log_to_syslog(LOG_WARNING, "fenced the peer, and resumed the frozen writes");
     if (refresh_cluster_view(h) == NULL && has_fenced_peer(h))

@@ -1,9 +1,8 @@
 #include "resources/types/ocf/drbd/state.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/os/spawn.h"
 #include "base/text.h"
 
 /* Get VALUE of the word KEY:VALUE; "" if the line has none. */
@@ -61,19 +60,19 @@ static void parse_events2_line(struct drbd_state *s, const char *line, struct ar
 
 void drbd_state_read(struct arena *a, struct drbd_state *ret)
 {
-    /* NOLINTNEXTLINE(cert-env33-c): a constant. */
-    FILE *lines = popen("drbdsetup events2 --now \"$DRBD_RESOURCE\"", "re");
-    char *line = NULL;
-    size_t size = 0;
+    const struct spawn_plan plan = {
+        .argv = (const char *const[]){"/bin/sh", "-c", "drbdsetup events2 --now \"$DRBD_RESOURCE\"",
+                                      NULL},
+        .output = SPAWN_PIPE,
+        .output_bytes_max = SIZE_MAX,
+        .limit_ms = SPAWN_FOREVER};
+    struct spawn s;
 
     *ret = (struct drbd_state){0};
-    if (lines == NULL)
-        return;
-    while (getline(&line, &size, lines) > 0)
-        parse_events2_line(ret, line, a);
-    free(line);
-    if (pclose(lines) != 0)
-        *ret = (struct drbd_state){0};
+    for (char *rest = spawn_run(&s, &plan) ? arena_strdup(a, spawn_output(&s)) : NULL;
+         rest != NULL;)
+        parse_events2_line(ret, strsep(&rest, "\n"), a);
+    spawn_release(&s);
     /* Assume that a peer without listed volumes has a stale disk: it is not proven diskless. */
     for (struct drbd_connection *c = ret->connections; c < ret->connections + ret->count; c++)
         if (c->volume_count == 0)

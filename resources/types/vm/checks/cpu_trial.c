@@ -1,6 +1,5 @@
 #include "resources/types/vm/checks/cpu_trial.h"
 
-#include <fcntl.h>
 #include <grp.h>
 #include <inttypes.h>
 #include <poll.h>
@@ -9,13 +8,13 @@
 #include <stdlib.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/format/json.h"
+#include "base/os/spawn.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/ownership.h"
 
@@ -73,31 +72,29 @@ static bool read_options(char *command, struct options *ret)
 /* -------------------------------------------------------------------- process */
 
 /* QEMU runs as libvirt's user for guests. The driver has threads, so the child only makes system
- * calls. Returns -1 on failure. */
-static pid_t start_qemu(const struct options *o, struct ownership as, int monitor)
+ * calls. */
+static void start_qemu(struct spawn *qemu, const struct options *o, struct ownership as,
+                       int monitor)
 {
     const char *const argv[] = {
         o->emulator, "-machine", o->machine,    "-accel",          o->accel,   "-cpu", o->cpu,
         "-m",        "16",       "-nodefaults", "-no-user-config", "-display", "none", "-S",
         "-qmp",      "stdio",    NULL};
     const char *const environment[] = {"PATH=/usr/local/bin:/usr/bin:/bin", "LC_ALL=C", NULL};
+    const struct spawn_plan plan = {
+        .input = monitor, .output = monitor, .errors = SPAWN_NULL, .limit_ms = TRIAL_MS};
     const struct passwd *account = getpwuid(as.user);
     gid_t groups[GROUPS_MAX];
     int count = GROUPS_MAX;
 
     if (account == NULL || getgrouplist(account->pw_name, as.group, groups, &count) < 0)
         count = 0;
-    pid_t child = fork();
-
-    if (child != 0)
-        return child;
+    if (!spawn_fork(qemu, &plan))
+        return;
     if (as.user != 0 && geteuid() == 0 &&
         (setgroups((size_t)count, groups) != 0 || setgid(as.group) != 0 || setuid(as.user) != 0))
         _exit(1);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    dup2(monitor, STDIN_FILENO);
-    dup2(monitor, STDOUT_FILENO);
-    dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
     execve(argv[0], (char *const *)(uintptr_t)argv, (char *const *)(uintptr_t)environment);
     _exit(1);
 }
@@ -210,20 +207,18 @@ static bool run_trial(const struct guest *g, const struct options *o, struct cpu
 {
     struct arena *a = &g->driver->call;
     const struct ownership as = get_domain_uid_and_gid(g->connection, xml_new("domain", a));
+    struct spawn qemu;
     int ends[2];
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
         return false;
-    pid_t qemu = start_qemu(o, as, ends[1]);
+    start_qemu(&qemu, o, as, ends[1]);
     struct monitor m = {.fd = ends[0], .until_ms = clock_boot_ms() + TRIAL_MS, .a = a};
 
     close(ends[1]);
-    bool has_answered = qemu > 0 && ask_for_features(&m, ret);
+    bool has_answered = qemu.error == 0 && ask_for_features(&m, ret);
 
-    if (qemu > 0) {
-        kill(qemu, SIGKILL);
-        waitpid(qemu, NULL, 0);
-    }
+    spawn_stop(&qemu);
     close(ends[0]);
     bytes_release(&m.input);
     return has_answered;
