@@ -159,6 +159,19 @@ Test(spawn, a_caller_that_comes_late_does_not_take_an_exit_for_a_timeout)
     cr_expect_str_eq(spawn_output(&s), "done\n");
 }
 
+Test(spawn, a_stall_of_the_caller_is_excused_only_on_request)
+{
+    struct spawn strict;
+
+    spawn_start(&strict, PLAN(.argv = SHELL("exec sleep 999"), .limit_ms = 2000));
+    spawn_start(&s,
+                PLAN(.argv = SHELL("exec sleep 999"), .limit_ms = 2000, .excuses_cpu_wait = true));
+    spawn_poll(&s, 0);
+    spawn_wait(&strict, SPAWN_FOREVER);
+    cr_expect(strict.timed_out && !spawn_wait(&s, 1) && !s.timed_out);
+    spawn_stop(&s);
+}
+
 Test(spawn, descendants_are_killed_with_the_group_or_as_leftovers_and_otherwise_stay)
 {
     pid_t pid = start_and_read_pid(

@@ -4,9 +4,13 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "resources/driver/program.h"
+#include "resources/guardian/guardian.h"
+#include "resources/holds/holds.h"
 #include "tests/unit/resources/world.h"
 
 static struct arena arena;
@@ -89,4 +93,23 @@ Test(program, is_killed_with_its_children_at_its_limit)
         cr_assert_str_eq(run("sleep 1000 & echo $!; wait", limit_ms, &r), "timed out");
     while (process_lives(atoi(r.tail)))
         usleep(1000);
+}
+
+/* The script stalls the driver beyond the limit, and exits once the driver has slept three times.
+ */
+Test(program, gets_no_time_for_a_stall_after_the_lease_has_expired)
+{
+    const char *script =
+        "sleeps() { sed -n 's/^voluntary_ctxt_switches://p' /proc/$PPID/status; }\n"
+        "sleep 0.1; kill -STOP $PPID; sleep 1; kill -CONT $PPID; n=$(sleeps)\n"
+        "until [ $(sleeps) -gt $((n + 3)) ]; do sleep 0.01; done";
+    struct program_result r;
+    int status = -1;
+
+    if (fork() == 0) { /* Criterion may need the descriptor's number in this process. */
+        dup2(memfd_create("holds", 0), GUARDIAN_DRIVER_HOLDS);
+        holds_record_lease_expiry(GUARDIAN_DRIVER_HOLDS, 1);
+        _exit(strcmp(run(script, 1000, &r), "timed out") != 0);
+    }
+    cr_expect(wait(&status) > 0 && status == 0);
 }
