@@ -116,10 +116,10 @@ static void on_turn_end(uv_check_t *handle)
                             c->io.time(&c->io));
     watch_leadership(c);
     proposals_flush(c);
-    nudge_on_turn(c->nudge);
     proposals_tell_refused(c);
     if (c->closing) /* A callback may have closed it. */
         return;
+    nudge_on_turn(c->nudge);
     transport_on_turn(c->transport);
     if (guard_is_behind(c->guard) || !apply_queue_is_empty(&c->backlog) || third_vote_is_due(c))
         uv_idle_start(&c->hurry, consensus_on_hurry);
@@ -316,7 +316,7 @@ static void start_turns(struct consensus *c)
     c->iteration_end.data = c;
     c->hurry.data = c;
     c->handles_open += 2;
-    c->nudge = nudge_open(c->loop, &c->raft, c->guard);
+    c->nudge = nudge_new(&c->raft, c->guard);
     uv_check_start(&c->iteration_end, on_turn_end);
     uv_idle_start(&c->hurry, consensus_on_hurry); /* A lone voter may have a backlog already. */
 }
@@ -397,6 +397,7 @@ static void maybe_closed(struct consensus *c)
     if (c->read != NULL)
         c->callbacks.discard(c->read);
     raft_uv_close(&c->io);
+    nudge_free(c->nudge);
     guard_close(c->guard);
     transport_free(c->transport);
     acked_close(c->acked);
@@ -434,14 +435,6 @@ static void handle_closed(uv_handle_t *handle)
     maybe_closed(c);
 }
 
-static void part_closed(void *data)
-{
-    struct consensus *c = data;
-
-    c->handles_open--;
-    maybe_closed(c);
-}
-
 static void raft_closed(struct raft *raft)
 {
     struct consensus *c = raft->data;
@@ -462,8 +455,7 @@ void consensus_close(struct consensus *c, void (*done)(void *data), void *data)
     proposals_tell_refused(c);
     c->raft.data = c;
     snapshot_cancel_fork(c);
-    c->handles_open += 2; /* For raft and the nudge. */
-    nudge_close(c->nudge, part_closed, c);
+    c->handles_open++; /* For raft. */
     uv_close((uv_handle_t *)&c->iteration_end, handle_closed);
     uv_close((uv_handle_t *)&c->hurry, handle_closed);
     raft_close(&c->raft, raft_closed);

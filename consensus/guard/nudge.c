@@ -1,19 +1,12 @@
 #include "consensus/guard/nudge.h"
 
-#include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
 #include "consensus/guard/guard.h"
-#include "net/loop_timer.h"
 
-enum {
-    NUDGE_MS = 2,      /* Delay: under load, new entries tell the commit index sooner. */
-    ATTEMPTS_MAX = 10, /* After that, wait for the heartbeat. */
-    PEERS_MAX = 256,   /* Servers that were members since the process started. */
-};
+enum { PEERS_MAX = 256 }; /* Servers that were members since the process started. */
 
 /* The last AppendEntries that libraft sent to a peer. */
 struct told {
@@ -27,13 +20,8 @@ struct told {
 struct nudge {
     struct raft *raft;
     struct guard *guard;
-    struct loop_timer timer;
     struct told peers[PEERS_MAX];
     unsigned peer_count;
-    raft_index commit; /* Commit index in the last turn of the loop. */
-    unsigned attempts;
-    void (*closed)(void *data);
-    void *closed_data;
 };
 
 static struct told *told_of(struct nudge *n, raft_id id, const char *address)
@@ -78,18 +66,14 @@ static void send_done(struct raft_io_send *req, int status)
     free(req);
 }
 
-/* Tell a peer the commit index. Returns false if it has to be tried again later. */
-static bool tell(struct nudge *n, struct told *t)
+/* Tell a peer the commit index, unless it knows it, or has yet to acknowledge its last entries. */
+static void tell(struct nudge *n, struct told *t, raft_index commit)
 {
-    raft_index commit = raft_commit_index(n->raft);
     raft_index match = 0;
 
-    if (t->message.term != raft_current_term(n->raft) || t->message.leader_commit >= commit)
-        return true;
-    if (raft_match_index(n->raft, t->id, &match) != 0)
-        return true; /* No longer a member. */
-    if (match < t->last_index)
-        return false;
+    if (t->message.leader_commit >= commit || t->message.term != raft_current_term(n->raft) ||
+        raft_match_index(n->raft, t->id, &match) != 0 || match < t->last_index)
+        return;
     struct raft_message message = {.type = RAFT_APPEND_ENTRIES,
                                    .server_id = t->id,
                                    .server_address = t->address,
@@ -101,61 +85,32 @@ static bool tell(struct nudge *n, struct told *t)
     struct raft_io_send *req = xcalloc(1, sizeof *req);
     if (guard_send(n->guard, req, &message, send_done) != 0)
         free(req);
-    return true;
-}
-
-static void on_timer(void *data)
-{
-    struct nudge *n = data;
-    bool all = true;
-
-    if (raft_state(n->raft) == RAFT_LEADER)
-        for (unsigned i = 0; i < n->peer_count; i++)
-            all = tell(n, &n->peers[i]) && all;
-    if (!all && ++n->attempts < ATTEMPTS_MAX)
-        loop_timer_start(&n->timer, on_timer, NUDGE_MS, 0);
 }
 
 void nudge_on_turn(struct nudge *n)
 {
+    if (raft_state(n->raft) != RAFT_LEADER)
+        return;
     raft_index commit = raft_commit_index(n->raft);
 
-    if (commit == n->commit)
-        return;
-    n->commit = commit;
-    n->attempts = 0;
-    if (raft_state(n->raft) == RAFT_LEADER && !loop_timer_is_pending(&n->timer))
-        loop_timer_start(&n->timer, on_timer, NUDGE_MS, 0);
+    for (unsigned i = 0; i < n->peer_count; i++)
+        tell(n, &n->peers[i], commit);
 }
 
-struct nudge *nudge_open(uv_loop_t *loop, struct raft *raft, struct guard *guard)
+struct nudge *nudge_new(struct raft *raft, struct guard *guard)
 {
     struct nudge *n = xcalloc(1, sizeof *n);
 
     n->raft = raft;
     n->guard = guard;
-    loop_timer_init(&n->timer, loop, n);
     guard_on_send(guard, on_sent, n);
     return n;
 }
 
-static void timer_closed(uv_handle_t *handle)
+void nudge_free(struct nudge *n)
 {
-    struct nudge *n = handle->data;
-    void (*closed)(void *) = n->closed;
-    void *data = n->closed_data;
-
+    guard_on_send(n->guard, NULL, NULL);
     for (unsigned i = 0; i < n->peer_count; i++)
         free(n->peers[i].address);
     free(n);
-    closed(data);
-}
-
-void nudge_close(struct nudge *n, void (*closed)(void *data), void *data)
-{
-    assert(n->closed == NULL);
-    guard_on_send(n->guard, NULL, NULL);
-    n->closed = closed;
-    n->closed_data = data;
-    uv_close((uv_handle_t *)&n->timer.handle, timer_closed);
 }

@@ -1,4 +1,4 @@
-/* Tells followers soon that an entry is committed.
+/* Tells followers at once that an entry is committed.
  *
  * Raft carries the commit index on AppendEntries messages. When nothing more is being written, a
  * follower learns only from the next heartbeat that the last entry is committed: for up to 80 ms
@@ -16,17 +16,16 @@
 #define HOLDFAST_CONSENSUS_GUARD_NUDGE_H
 
 #include <raft.h>
-#include <uv.h>
 
 struct guard;
 struct nudge;
 
-/* `raft` and `guard` are borrowed until nudge_close() has called `closed`. */
-struct nudge *nudge_open(uv_loop_t *loop, struct raft *raft, struct guard *guard);
-/* `closed` is called from the loop when `n` is freed. */
-void nudge_close(struct nudge *n, void (*closed)(void *data), void *data);
+/* `raft` and `guard` are borrowed until nudge_free(). */
+struct nudge *nudge_new(struct raft *raft, struct guard *guard);
+void nudge_free(struct nudge *n);
 
-/* Check whether the commit index has risen. Call it once in each turn of the loop. */
+/* Tell the followers that lack the commit index. Call it in each turn of the loop while raft is
+ * open, after that turn's entries were proposed: they carry the commit index themselves. */
 void nudge_on_turn(struct nudge *n);
 
 #endif

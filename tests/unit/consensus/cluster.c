@@ -523,6 +523,44 @@ Test(cluster, each_tick_sends_heartbeats_also_just_after_entries)
     world_teardown(&w);
 }
 
+static struct {
+    int (*send)(struct raft_io *, struct raft_io_send *, const struct raft_message *,
+                raft_io_send_cb);
+    raft_index commit; /* The highest commit index that was sent. */
+} announced;
+
+static int note_commit_index(struct raft_io *io, struct raft_io_send *req,
+                             const struct raft_message *m, raft_io_send_cb cb)
+{
+    if (m->type == RAFT_APPEND_ENTRIES && m->append_entries.leader_commit > announced.commit)
+        announced.commit = m->append_entries.leader_commit;
+    return announced.send(io, req, m, cb);
+}
+
+Test(cluster, a_commit_is_announced_in_the_same_loop_iteration)
+{
+    struct world w;
+
+    world_setup(&w, 2, NULL);
+    open_all(&w);
+    for (unsigned i = 0; i < w.count; i++) {
+        announced.send = w.nodes[i].consensus->guard->original.send;
+        w.nodes[i].consensus->guard->original.send = note_commit_index;
+    }
+    for (unsigned committed = 0; committed < 5;) {
+        struct node *leader = world_elect(&w);
+        struct ask ask = {0};
+
+        node_propose(leader, "a command", &ask);
+        RUN_UNTIL(&w, ask.finished > 0);
+        if (ask.code != 0 || !consensus_is_leader(leader->consensus))
+            continue;
+        cr_assert_eq(announced.commit, raft_commit_index(&leader->consensus->raft));
+        committed++;
+    }
+    world_teardown(&w);
+}
+
 Test(cluster, leadership_is_handed_over)
 {
     struct world w;
