@@ -123,7 +123,7 @@ static void on_turn_end(uv_check_t *handle)
     transport_on_turn(c->transport);
     if (guard_is_behind(c->guard) || !apply_queue_is_empty(&c->backlog) || third_vote_is_due(c))
         uv_idle_start(&c->hurry, consensus_on_hurry);
-    else if (c->gathering == NULL)
+    else if (!proposals_are_due(c))
         uv_idle_stop(&c->hurry);
 }
 

@@ -197,6 +197,10 @@ bool consensus_is_full(const struct consensus *c);
  * the command, given as the length of an ordinary command that takes equally long. */
 void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
                        void *request);
+/* As consensus_propose(), for a command that no lease or failover depends on. It may wait until the
+ * entries before it are committed, so that more commands share its entry. */
+void consensus_propose_deferrable(struct consensus *c, const void *command, size_t len, size_t work,
+                                  void *request);
 /* As consensus_propose(), for a small command that must not wait for others: it overtakes the
  * commands that are still queued from earlier turns of the loop. */
 void consensus_propose_urgent(struct consensus *c, const void *command, size_t len, void *request);

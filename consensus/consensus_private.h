@@ -25,6 +25,7 @@ struct batch {
     struct bytes entry; /* Built here; handed to raft when submitted. */
     size_t work;        /* Sum of its commands, as in consensus_propose(). */
     uint32_t refusal;   /* Error code for the callers if it was not proposed. */
+    bool is_due;        /* It has more than deferrable commands, and so is never held. */
     bool applied;
     uint64_t late_term; /* Term in which it was committed, while it is in the backlog; else 0. */
     struct batch *next; /* Next one that is queued, or under way; oldest first. */
@@ -95,7 +96,7 @@ struct consensus {
     uint64_t tag;           /* Tag of the last batch. */
     uint64_t snapshots;
     uint64_t settled_term;   /* Last term in which an entry of this leader was applied. */
-    struct batch *gathering; /* Batch of this loop turn; NULL: none. */
+    struct batch *gathering; /* Batch of this loop turn, or held from earlier ones; NULL: none. */
     struct batch *queued;    /* Complete, and not handed to raft yet. */
     bool is_congested;       /* The last turn has left batches queued. */
     struct batch *under_way, **under_way_tail;
@@ -129,6 +130,8 @@ uint64_t proposals_setback_ms(const struct consensus *c);
 /* Hand the batches gathered in this turn to raft, each as one entry. While much is under way, they
  * stay queued for a later turn. */
 void proposals_flush(struct consensus *c);
+/* Return whether a batch is being gathered that proposals_flush() would not hold. */
+bool proposals_are_due(const struct consensus *c);
 /* Propose an entry even if there is no command for it. */
 void proposals_add_empty(struct consensus *c);
 /* Finish the requests of batches that were not proposed. */

@@ -1,4 +1,12 @@
-/* Gathers the proposals of one turn of the loop in a batch, which becomes a raft entry. */
+/* Gathers proposals in a batch, which becomes a raft entry at the end of the loop iteration.
+ *
+ * A batch that has only deferrable commands is *held* while an earlier entry of this leader is not
+ * committed. It grows meanwhile, so a busy cluster writes and sends fewer entries.
+ *
+ * Invariant: only deferrable commands are ever held, and holding changes no order. Any other
+ * proposal or barrier joins the same batch, and makes all of it due. A held batch does not wait
+ * forever: the entry before it needs no later one to be committed, since it is of this term, and
+ * a leader that cannot commit it could not commit the batch either. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,14 +34,19 @@ void consensus_on_hurry(uv_idle_t *handle)
     (void)handle; /* The handle only has to be active. */
 }
 
+static void request_turn(struct consensus *c)
+{
+    if (!c->closing) /* While closing, maybe_closed() answers. */
+        uv_idle_start(&c->hurry, consensus_on_hurry);
+}
+
 static struct batch *batch_new(struct consensus *c)
 {
     struct batch *b = xcalloc(1, sizeof *b);
 
     b->consensus = c;
     batch_begin(&b->entry);
-    if (!c->closing) /* While closing, maybe_closed() answers. */
-        uv_idle_start(&c->hurry, consensus_on_hurry);
+    request_turn(c);
     return b;
 }
 
@@ -41,6 +54,14 @@ static struct batch *gathering_batch(struct consensus *c)
 {
     if (c->gathering == NULL)
         c->gathering = batch_new(c);
+    return c->gathering;
+}
+
+/* Get the batch that is being gathered, and see that it is not held. */
+static struct batch *due_batch(struct consensus *c)
+{
+    gathering_batch(c)->is_due = true;
+    request_turn(c);
     return c->gathering;
 }
 
@@ -94,8 +115,8 @@ static void under_way_remove(struct consensus *c, struct batch *b)
             c->under_way_tail = at;
         c->under_way_work -= b->work;
         INVARIANT(c->under_way != NULL || c->under_way_work == 0);
-        if (c->queued != NULL && !c->closing)
-            uv_idle_start(&c->hurry, consensus_on_hurry);
+        if (c->queued != NULL || proposals_are_due(c))
+            request_turn(c);
         return;
     }
     assert(false); /* A batch under way is on the list. */
@@ -212,14 +233,22 @@ static void queue_gathered(struct consensus *c)
     c->gathering = NULL;
 }
 
-/* Invariant: no batch stays queued from one term to another, since all queued batches are refused
- * in each turn in which this node does not lead. A barrier needs this invariant: it must show that
- * this node was the leader when the barrier was requested. */
+bool proposals_are_due(const struct consensus *c)
+{
+    return c->gathering != NULL &&
+           (c->gathering->is_due || c->closing || !consensus_is_leader(c) || c->under_way == NULL ||
+            raft_commit_index(&c->raft) == raft_last_index((struct raft *)&c->raft));
+}
+
+/* Invariant: no batch stays queued or held from one term to another, since all are refused in each
+ * turn in which this node does not lead. A barrier needs this invariant: it must show that this
+ * node was the leader when the barrier was requested. */
 void proposals_flush(struct consensus *c)
 {
     struct batch *b;
 
-    queue_gathered(c);
+    if (proposals_are_due(c))
+        queue_gathered(c);
     while ((b = c->queued) != NULL) {
         bool leads = !c->closing && consensus_is_leader(c);
 
@@ -261,13 +290,20 @@ static void announce(const struct consensus *c)
         c->before_proposal(c->before_proposal_data);
 }
 
-void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
-                       void *request)
+void consensus_propose_deferrable(struct consensus *c, const void *command, size_t len, size_t work,
+                                  void *request)
 {
     announce(c);
     if (c->gathering != NULL && !fits(c->gathering, len, work) && !c->closing)
         queue_gathered(c);
     add_command(gathering_batch(c), command, len, work, request);
+}
+
+void consensus_propose(struct consensus *c, const void *command, size_t len, size_t work,
+                       void *request)
+{
+    consensus_propose_deferrable(c, command, len, work, request);
+    due_batch(c);
 }
 
 void consensus_propose_urgent(struct consensus *c, const void *command, size_t len, void *request)
@@ -283,13 +319,13 @@ void consensus_propose_urgent(struct consensus *c, const void *command, size_t l
 
 void proposals_add_empty(struct consensus *c)
 {
-    gathering_batch(c);
+    due_batch(c);
 }
 
 void consensus_barrier(struct consensus *c, void *request)
 {
     announce(c);
-    struct batch *b = gathering_batch(c);
+    struct batch *b = due_batch(c);
 
     push(&b->barriers, &b->barrier_count, request);
     c->waiting++;

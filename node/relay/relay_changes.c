@@ -40,6 +40,12 @@ enum change_state {
     CHANGE_ENDED,     /* Answered; kept only because the log or a call still holds it. */
 };
 
+/* How the leader proposes a command. */
+struct manner {
+    size_t work; /* As in consensus_propose(). */
+    bool is_deferrable;
+};
+
 /* A change that was sent to the leader. */
 struct forward {
     struct change *change; /* NULL: recalled, and the answer is ignored. */
@@ -51,7 +57,7 @@ struct change {
     struct relay *relay;
     enum change_state state;
     struct bytes command;
-    size_t work;          /* As in consensus_propose(). */
+    struct manner manner;
     uint64_t deadline_ms; /* By clock_boot_ms(). */
     uint64_t came_ms;     /* When it came here, by relay_clock_ms(). */
     bool again;           /* As in struct command. */
@@ -64,6 +70,26 @@ struct change {
     void *data;
     struct change *next, *prev; /* `prev` NULL: not in the relay's list any more. */
 };
+
+/* Only edits of definitions may wait. Other calls of clients can be steps of a failover, such as an
+ * agent's score, a driver's write to the registry, or an operator's confirmation of fencing. */
+static struct manner manner_of(const struct command *cmd, size_t len)
+{
+    bool is_edit = cmd->kind == COMMAND_GROUP_CREATE || cmd->kind == COMMAND_GROUP_SET ||
+                   cmd->kind == COMMAND_GROUP_DELETE || cmd->kind == COMMAND_RESOURCE_CREATE ||
+                   cmd->kind == COMMAND_RESOURCE_SET || cmd->kind == COMMAND_RESOURCE_DELETE;
+
+    return (struct manner){command_work(cmd, len), is_edit};
+}
+
+static void propose(const struct relay *relay, const void *command, size_t len,
+                    struct manner manner, struct proposal *proposal)
+{
+    if (manner.is_deferrable)
+        consensus_propose_deferrable(relay->consensus, command, len, manner.work, proposal);
+    else
+        consensus_propose(relay->consensus, command, len, manner.work, proposal);
+}
 
 static void change_unlink(struct change *ch)
 {
@@ -253,7 +279,7 @@ static void change_encode(struct change *ch, const struct command *cmd)
     command_write(cmd, &m.sink);
     bytes_release(&ch->command);
     ch->command = encoded;
-    ch->work = command_work(cmd, encoded.len);
+    ch->manner = manner_of(cmd, encoded.len);
 }
 
 /* Set the time in `cmd` until which it may be applied. `clock_ms` is the time at which it will be
@@ -324,8 +350,7 @@ static void change_send(struct change *ch)
             return;
         }
         ch->state = CHANGE_PROPOSED;
-        consensus_propose(relay->consensus, ch->command.data, ch->command.len, ch->work,
-                          &ch->proposal);
+        propose(relay, ch->command.data, ch->command.len, ch->manner, &ch->proposal);
         return;
     }
     uint32_t leader = consensus_leader(relay->consensus);
@@ -461,7 +486,7 @@ static void forwarded_done(struct proposal *p, uint32_t code)
 
 /* Return whether this is a command that a node may put into the log. The sender has checked it too,
  * but an unreadable entry would stop every replica. */
-static bool command_is_valid(const uint8_t *data, size_t len, size_t *ret_work)
+static bool command_is_valid(const uint8_t *data, size_t len, struct manner *ret_manner)
 {
     struct arena arena = {0};
     const struct value *v;
@@ -469,7 +494,8 @@ static bool command_is_valid(const uint8_t *data, size_t len, size_t *ret_work)
     bool valid = len > 0 && len <= COMMAND_BYTES_MAX && msgpack_read(data, len, &arena, &v) == 0 &&
                  command_read(v, &arena, &cmd) == 0;
 
-    *ret_work = valid ? command_work(&cmd, len) : 0;
+    if (valid)
+        *ret_manner = manner_of(&cmd, len);
     arena_release(&arena);
     return valid;
 }
@@ -478,7 +504,8 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
                          const struct value *params)
 {
     const uint8_t *command;
-    size_t len, work;
+    struct manner manner;
+    size_t len;
 
     if (relay->closing || relay->consensus == NULL || !consensus_is_leader(relay->consensus) ||
         consensus_is_full(relay->consensus)) {
@@ -486,7 +513,7 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
         return;
     }
     if (!value_get_bin(params, "command", &command, &len) ||
-        !command_is_valid(command, len, &work)) {
+        !command_is_valid(command, len, &manner)) {
         rpc_reply_error(request, ERROR_INVALID_DATA, "this version does not support the command");
         return;
     }
@@ -509,5 +536,5 @@ void relay_serve_propose(struct relay *relay, struct rpc_request *request,
     f->proposal.done = forwarded_done;
     f->relay = relay;
     f->request = request;
-    consensus_propose(relay->consensus, command, len, work, &f->proposal);
+    propose(relay, command, len, manner, &f->proposal);
 }

@@ -561,6 +561,79 @@ Test(cluster, a_commit_is_announced_in_the_same_loop_iteration)
     world_teardown(&w);
 }
 
+static void skip_tick(struct raft_io *io)
+{
+    (void)io;
+}
+
+/* Get a leader of two nodes that has an entry which it cannot commit, and one deferrable command
+ * behind that. It keeps the lead until its tick is restored. */
+static struct node *hold_a_command(struct world *w, struct ask *first, struct ask *held)
+{
+    world_setup(w, 2, NULL);
+    open_all(w);
+    struct node *leader = world_elect(w);
+    struct consensus *c = leader->consensus;
+    raft_index last = raft_last_index(&c->raft);
+
+    ticks.tick = c->guard->tick;
+    c->guard->tick = skip_tick;
+    guard_hold(other_than(w, leader)->consensus->guard, true);
+    consensus_propose_deferrable(c, "first", 5, 5, first);
+    world_step(w);
+    cr_assert_eq(raft_last_index(&c->raft), last + 1, "nothing was in flight");
+    consensus_propose_deferrable(c, "held", 4, 4, held);
+    for (unsigned i = 0; i < 3; i++)
+        world_step(w);
+    cr_assert_eq(raft_last_index(&c->raft), last + 1);
+    cr_assert_not(uv_is_active((uv_handle_t *)&c->hurry), "the loop may sleep");
+    return leader;
+}
+
+static void propose_plainly(struct node *n, struct ask *ask)
+{
+    node_propose(n, "a report", ask);
+}
+
+static void propose_urgently(struct node *n, struct ask *ask)
+{
+    consensus_propose_urgent(n->consensus, "a pulse", 7, ask);
+}
+
+Test(cluster, only_deferrable_commands_wait_for_the_entry_in_flight)
+{
+    void (*const asks[])(struct node *, struct ask *) = {propose_plainly, propose_urgently,
+                                                         node_barrier};
+
+    for (unsigned i = 0; i < sizeof asks / sizeof asks[0]; i++) {
+        struct ask first = {0}, held = {0}, other = {0};
+        struct world w;
+        struct node *leader = hold_a_command(&w, &first, &held);
+        struct consensus *c = leader->consensus;
+        raft_index last = raft_last_index(&c->raft);
+
+        asks[i](leader, &other);
+        cr_assert(uv_is_active((uv_handle_t *)&c->hurry), "the loop must not sleep");
+        world_step(&w);
+        cr_assert_eq(raft_last_index(&c->raft), last + 1);
+        cr_assert_null(c->gathering, "the held command has not been overtaken");
+        world_teardown(&w);
+    }
+}
+
+Test(cluster, a_held_command_is_refused_when_its_leader_steps_down)
+{
+    struct ask first = {0}, held = {0};
+    struct world w;
+    struct node *leader = hold_a_command(&w, &first, &held);
+
+    leader->consensus->guard->tick = ticks.tick;
+    RUN_UNTIL(&w, first.finished > 0 && held.finished > 0);
+    cr_assert_eq(first.code, ERROR_RETRY);
+    cr_assert_eq(held.code, ERROR_NOT_READY);
+    world_teardown(&w);
+}
+
 Test(cluster, leadership_is_handed_over)
 {
     struct world w;

@@ -243,6 +243,24 @@ Test(consensus, an_urgent_command_overtakes_a_crowd_whose_order_stays)
         cr_assert_gt(crowd[i].position, crowd[i - 1].position);
 }
 
+Test(consensus, deferrable_commands_follow_the_entry_in_flight_in_their_order)
+{
+    enum { COUNT = 50 };
+    struct ask asks[COUNT] = {0};
+
+    node_open(n);
+    world_elect(&w);
+    for (unsigned i = 0; i < COUNT; i++) {
+        consensus_propose_deferrable(n->consensus, "c", 1, 1, &asks[i]);
+        uv_run(&w.loop, UV_RUN_NOWAIT);
+    }
+    RUN_UNTIL(&w, asks[COUNT - 1].finished);
+    for (unsigned i = 0; i < COUNT; i++) {
+        cr_assert_eq(asks[i].code, 0);
+        cr_assert_eq(asks[i].order, asks[0].order + i);
+    }
+}
+
 Test(consensus, what_is_queued_at_close_is_refused)
 {
     enum { CROWD = 200 };
