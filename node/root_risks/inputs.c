@@ -40,7 +40,7 @@ static void add_input(struct subject *s, struct root_input in)
 {
     struct arena *a = &s->list->arena;
 
-    if (in.text == NULL || in.text[0] == '\0')
+    if (in.text == NULL || in.text[0] == '\0' || geteuid() != 0)
         return;
     struct root_input *copy = arena_alloc(a, sizeof *copy);
 
@@ -314,7 +314,7 @@ void root_inputs_add_command(struct root_inputs *l, const struct cluster *c,
 {
     const struct property_list *changes = &cmd->settings.properties;
 
-    if (geteuid() != 0 || cmd->name == NULL)
+    if (cmd->name == NULL)
         return;
     if (cmd->kind == COMMAND_RESOURCE_CREATE || cmd->kind == COMMAND_RESOURCE_SET)
         add_resource_change(&(struct subject){l, "resource", .name = cmd->name}, c, cmd);
