@@ -13,6 +13,7 @@
 #include "base/memory.h"
 #include "consensus/idle.h"
 #include "consensus/pending.h"
+#include "net/housekeeping.h"
 #include "net/rpc/rpc.h"
 #include "node/lease/pulse_private.h"
 #include "node/peers/peers.h"
@@ -200,6 +201,11 @@ void pulse_on_timer(uv_timer_t *timer)
     check_monitor_process_responds(p);
     measure_renewal_failure_causes(p);
     pulse_adjust_timer(p);
+    /* During a rest no renewal has a pulse to meet, so share a wakeup. That shortens one interval,
+     * and lengthens none. */
+    if (replica_rests(p->config.replica))
+        uv_timer_start(timer, pulse_on_timer, housekeeping_wait_ms(timer->loop, p->period_ms),
+                       p->period_ms);
     pulse_renew(p, now);
     if (consensus_is_leader(p->consensus)) {
         lead_tick(p, now);

@@ -11,6 +11,7 @@
 #include "base/memory.h"
 #include "consensus/third_vote.h"
 #include "groupmgr/state/level.h"
+#include "net/housekeeping.h"
 #include "node/config/config.h"
 #include "node/host/machine_id.h"
 #include "node/host/peers_file.h"
@@ -87,7 +88,7 @@ void members_on_follow(struct members *m, uint32_t id, uint64_t index)
     follower_progress_record(&m->followers, id, index, end.committed, clock_boot_ms());
     /* Go on from the timer: raft must not be called from its own callbacks. */
     if (!had_answered && has_answered_roll_call(m, id) && !m->closing)
-        uv_timer_start(&m->timer, on_timer, 0, m->config->timing.pulse_ms);
+        uv_timer_start(&m->timer, on_timer, 0, 0);
 }
 
 static bool follows(const struct members *m, uint32_t id)
@@ -580,13 +581,14 @@ static void on_timer(uv_timer_t *timer)
     struct members *m = timer->data;
     uint64_t now = clock_boot_ms();
 
+    housekeeping_schedule(timer, on_timer, m->config->timing.pulse_ms);
     peers_file_keep(m->directory, replica_cluster(m->replica));
     if (consensus_leader(m->consensus) != 0)
         evict_superseded(m);
     if (consensus_is_settled(m->consensus)) {
         lead(m, now);
         if (awaits_third_voter(m))
-            uv_timer_start(&m->timer, on_timer, SEATING_STEP_MS, m->config->timing.pulse_ms);
+            uv_timer_start(&m->timer, on_timer, SEATING_STEP_MS, 0);
     } else {
         m->led_since_ms = 0;
         m->roll_call = (struct roll_call){0};
@@ -618,12 +620,10 @@ struct members *members_open(uv_loop_t *loop, const struct config *config, struc
 
 void members_start(struct members *m, struct consensus *consensus, struct peers *peers)
 {
-    unsigned ms = m->config->timing.pulse_ms;
-
     m->consensus = consensus;
     m->peers = peers;
     m->leader_seen_ms = clock_boot_ms();
-    uv_timer_start(&m->timer, on_timer, ms, ms);
+    housekeeping_schedule(&m->timer, on_timer, m->config->timing.pulse_ms);
 }
 
 void members_close(struct members *m)

@@ -11,6 +11,7 @@
 #include "consensus/storage/image.h"
 #include "consensus/storage/room.h"
 #include "consensus/third_vote.h"
+#include "net/housekeeping.h"
 #include "net/msgpack.h"
 #include "node/config/config.h"
 #include "node/peers/self_report.h"
@@ -274,6 +275,7 @@ static void on_timer(uv_timer_t *timer)
     struct space *s = timer->data;
     uint64_t writing_ms = consensus_writing_ms(s->consensus), now = clock_boot_ms();
 
+    housekeeping_schedule(timer, on_timer, s->config->timing.pulse_ms);
     tell(s, writing_ms);
     hand_over(s, writing_ms, now);
     look(s, now);
@@ -295,11 +297,9 @@ struct space *space_open(uv_loop_t *loop, const struct config *config, struct re
 
 void space_start(struct space *s, struct consensus *consensus, struct self_report *exposure)
 {
-    unsigned ms = s->config->timing.pulse_ms;
-
     s->consensus = consensus;
     s->exposure = exposure;
-    uv_timer_start(&s->timer, on_timer, ms, ms);
+    housekeeping_schedule(&s->timer, on_timer, s->config->timing.pulse_ms);
 }
 
 void space_close(struct space *s)

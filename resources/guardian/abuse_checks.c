@@ -18,7 +18,8 @@
 #include "resources/guardian/private.h"
 
 enum {
-    TICK_MS = 50,
+    TICK_MS = 50,        /* The longest time between two task counts, */
+    EARLY_TICK_MS = 35,  /* and the shortest, if the monitor is awake anyway. */
     TASKS_SHARE = 4,     /* A service may use 1/TASKS_SHARE of the machine's task limit. */
     TASKS_MAX_MIN = 512, /* The lowest default task limit of a service. */
     COUNTS_TO_MAX = 8,   /* Recount when the machine gains 1/8 of a service's task limit. */
@@ -71,14 +72,28 @@ static void on_task_count_timer(void *data)
     guardians_poll_mounts(gs, false);
     w->tasks = tasks;
     w->grown = grown > 0 ? (unsigned)grown : 0;
+    w->counted_ms = uv_now(gs->loop);
     if (gs->count == 0)
         loop_timer_stop(&w->tick);
+    else
+        loop_timer_start(&w->tick, on_task_count_timer, TICK_MS, 0);
     if (w->grown < w->tasks_max / COUNTS_TO_MAX)
         return;
     w->grown = 0;
     for (struct guardian *g = gs->first; g != NULL; g = g->next)
         if (guardian_accepts_check_request(g))
             guardian_send_order(g, GUARDIAN_COUNT_TASKS, 0);
+}
+
+/* A wakeup costs far more than a count. In a virtual machine the monitor wakes more often than this
+ * to check for pauses (resources/monitor/lease.h), so there the timer never fires. */
+static void count_tasks_if_nearly_due(uv_check_t *handle)
+{
+    struct guardians *gs = handle->data;
+
+    if (loop_timer_is_pending(&gs->watch.tick) &&
+        uv_now(gs->loop) - gs->watch.counted_ms >= EARLY_TICK_MS)
+        on_task_count_timer(gs);
 }
 
 static void request_log_rate_check(struct guardians *gs, int watch)
@@ -121,7 +136,11 @@ void guardians_limit_checks_init(struct guardians *gs)
     gs->watch = (struct guardians_watch){
         .tasks_max = compute_default_task_limit(), .logs = -1, .mounts = -1};
     loop_timer_init(&gs->watch.tick, gs->loop, gs);
-    gs->open_handles++;
+    uv_check_init(gs->loop, &gs->watch.wakeup);
+    gs->watch.wakeup.data = gs;
+    uv_check_start(&gs->watch.wakeup, count_tasks_if_nearly_due);
+    uv_unref((uv_handle_t *)&gs->watch.wakeup);
+    gs->open_handles += 2;
 }
 
 /* A user may have few inotify instances, so create one only when the first service starts. */
@@ -131,7 +150,7 @@ void guardians_limit_checks_start(struct guardians *gs)
 
     if (!loop_timer_is_pending(&w->tick)) {
         w->tasks = count_machine_tasks();
-        loop_timer_start(&w->tick, on_task_count_timer, TICK_MS, TICK_MS);
+        loop_timer_start(&w->tick, on_task_count_timer, TICK_MS, 0);
     }
     if (w->logs >= 0 || (w->logs = inotify_init1(IN_CLOEXEC | IN_NONBLOCK)) < 0)
         return;
@@ -144,6 +163,7 @@ void guardians_limit_checks_start(struct guardians *gs)
 void guardians_limit_checks_close(struct guardians *gs, uv_close_cb closed)
 {
     uv_close((uv_handle_t *)&gs->watch.tick.handle, closed);
+    uv_close((uv_handle_t *)&gs->watch.wakeup, closed);
     if (gs->watch.mounts >= 0)
         close(gs->watch.mounts);
     if (gs->watch.logs < 0)

@@ -39,6 +39,8 @@ struct guardian {
 
 struct guardians_watch {
     struct loop_timer tick;
+    uv_check_t wakeup;
+    uint64_t counted_ms; /* When the tasks were last counted, by the loop's clock. */
     uint32_t tasks_max;
     uint16_t tasks;     /* The machine's task count at the last tick, modulo 65536. */
     unsigned grown;     /* Rise of `tasks` above its minimum since guardians last counted. */

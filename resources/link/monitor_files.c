@@ -13,6 +13,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/init_marker.h"
+#include "net/housekeeping.h"
 
 /* Retry the lock: daemons take it for an instant to see whether a monitor process is alive. */
 enum { LOCK_TRIES = 20, LOCK_RETRY_US = 25000 };
@@ -124,8 +125,8 @@ static void on_file_check_timer(uv_timer_t *timer)
     int error = recreate_file_if_missing(f, &f->lock, "monitor.lock", make_lock_file);
 
     f->conflicts = error == EWOULDBLOCK ? f->conflicts + 1 : 0;
-    if (f->conflicts == CONFLICTS_MAX)
-        uv_timer_stop(timer); /* Another monitor process owns the directory now. */
+    if (f->conflicts < CONFLICTS_MAX) /* Otherwise another monitor process owns the directory. */
+        housekeeping_schedule(timer, on_file_check_timer, CHECK_MS);
     if (error != 0)
         return;
     recreate_file_if_missing(f, &f->init, "monitor.init", make_init_marker);
@@ -145,7 +146,7 @@ void monitor_files_open(struct monitor_files *f, uv_loop_t *loop)
     free(pid);
     uv_timer_init(loop, &f->timer);
     f->timer.data = f;
-    uv_timer_start(&f->timer, on_file_check_timer, CHECK_MS, CHECK_MS);
+    housekeeping_schedule(&f->timer, on_file_check_timer, CHECK_MS);
     uv_unref((uv_handle_t *)&f->timer);
 }
 
