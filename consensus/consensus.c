@@ -100,6 +100,28 @@ static void watch_leadership(struct consensus *c)
     c->callbacks.leadership(c->leader, c->term, is_leader, c->data);
 }
 
+static void on_tick(uv_timer_t *timer);
+
+static void schedule_tick(struct consensus *c)
+{
+    raft_time due_ms = guard_get_next_tick(c->guard), now_ms = c->io.time(&c->io);
+
+    if (due_ms == c->tick_ms)
+        return;
+    c->tick_ms = due_ms;
+    uv_timer_start(&c->tick, on_tick, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct consensus *c = timer->data;
+
+    c->tick_ms = 0;
+    guard_tick(&c->io);
+    if (!c->closing)
+        schedule_tick(c); /* The loop may sleep before this turn ends. */
+}
+
 static void on_turn_end(uv_check_t *handle)
 {
     struct consensus *c = handle->data;
@@ -121,6 +143,7 @@ static void on_turn_end(uv_check_t *handle)
         return;
     nudge_on_turn(c->nudge);
     transport_on_turn(c->transport);
+    schedule_tick(c);
     if (guard_is_behind(c->guard) || !apply_queue_is_empty(&c->backlog) || third_vote_is_due(c))
         uv_idle_start(&c->hurry, consensus_on_hurry);
     else if (!proposals_are_due(c))
@@ -313,9 +336,11 @@ static void start_turns(struct consensus *c)
 {
     uv_check_init(c->loop, &c->iteration_end);
     uv_idle_init(c->loop, &c->hurry);
+    uv_timer_init(c->loop, &c->tick);
     c->iteration_end.data = c;
     c->hurry.data = c;
-    c->handles_open += 2;
+    c->tick.data = c;
+    c->handles_open += 3;
     c->nudge = nudge_new(&c->raft, c->guard);
     uv_check_start(&c->iteration_end, on_turn_end);
     uv_idle_start(&c->hurry, consensus_on_hurry); /* A lone voter may have a backlog already. */
@@ -458,6 +483,7 @@ void consensus_close(struct consensus *c, void (*done)(void *data), void *data)
     c->handles_open++; /* For raft. */
     uv_close((uv_handle_t *)&c->iteration_end, handle_closed);
     uv_close((uv_handle_t *)&c->hurry, handle_closed);
+    uv_close((uv_handle_t *)&c->tick, handle_closed);
     raft_close(&c->raft, raft_closed);
 }
 

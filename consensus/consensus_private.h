@@ -104,6 +104,8 @@ struct consensus {
     unsigned waiting;      /* Requests not finished. */
     struct batch *refused; /* Not proposed; their callers are told at the end of the turn. */
 
+    uv_timer_t tick;
+    raft_time tick_ms; /* When `tick` is due, by raft's clock. */
     uv_check_t iteration_end;
     uv_idle_t hurry; /* Keeps poll from sleeping while there is a batch or a backlog. */
     struct raft_transfer *transfer;

@@ -18,3 +18,8 @@ bool consensus_snapshot_awaits_entry(const struct consensus *c)
 {
     return c->measuring || retention_is_due(&c->retention);
 }
+
+void consensus_slow_heartbeats(struct consensus *c, unsigned period_ms)
+{
+    guard_begin_rest(c->guard, period_ms);
+}

@@ -58,10 +58,11 @@ static int guard_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick,
 {
     struct guard *g = guard_of(io);
 
+    (void)msecs; /* raft_uv's timer has a fixed period, so it gets no callback, and no repeat. */
     g->recv = recv;
     g->tick = tick;
     io->errmsg[0] = '\0'; /* For guard_watch(). */
-    return g->original.start(io, msecs, guard_tick, guard_recv);
+    return g->original.start(io, 0, NULL, guard_recv);
 }
 
 void guard_go_on_closing(struct guard *g)
@@ -170,8 +171,10 @@ void guard_watch(struct guard *g)
     guard_start_snapshot_reads(g, false);
     guard_go_on_receiving(g);
     guard_check_files_if_due(g);
-    forget_leader_if_silent(&g->forget_leader, g->io->data,
-                            must_defer_to_longer_log(&g->longest, g->io->data), clock_boot_ms());
+    if (!pace_expects_delay(&g->pace, g->io->data))
+        forget_leader_if_silent(&g->forget_leader, g->io->data,
+                                must_defer_to_longer_log(&g->longest, g->io->data),
+                                clock_boot_ms());
     heap_sweep(SWEPT_A_TURN);
 }
 

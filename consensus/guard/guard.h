@@ -44,6 +44,12 @@ void guard_watch(struct guard *g);
  * once. */
 bool guard_is_behind(const struct guard *g);
 
+/* The guard does not let raft_uv tick. Call guard_tick() at guard_get_next_tick(), a time by raft's
+ * clock that can change in each turn. guard_begin_rest(): see pace_begin_rest(). */
+void guard_tick(struct raft_io *io);
+raft_time guard_get_next_tick(const struct guard *g);
+void guard_begin_rest(struct guard *g, unsigned period_ms);
+
 /* guard_on_send(): call `sent` for every message that raft sends (borrowed during the call); NULL:
  * no longer. guard_send(): send a message as raft would. */
 void guard_on_send(struct guard *g, void (*sent)(const struct raft_message *message, void *data),

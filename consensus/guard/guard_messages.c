@@ -193,6 +193,7 @@ static void recv_entries(struct guard *g, struct raft_io *io, struct raft_messag
         *message = rest;
     }
     recv_one(g, io, message);
+    pace_on_entries(&g->pace, io->data, message);
 }
 
 /* Let raft answer as a voter, whatever role its own configuration gives this server.
@@ -242,6 +243,8 @@ static void hear_result(struct guard *g, const struct raft_io *io, const struct 
 
     resend_heard(&g->resend, m->server_id, clock_boot_ms());
     guard_resend_snapshot_soon(g, &m->append_entries_result);
+    if (pace_on_answer(&g->pace, r, m, io->time(g->io)))
+        g->idle_ms = clock_boot_ms(); /* The next tick may be too late to find the answers fresh. */
     if (g->reached != NULL && raft_state(r) == RAFT_LEADER &&
         m->append_entries_result.term == raft_current_term(r))
         tell_reach(g, m->server_id, &m->append_entries_result);
@@ -652,7 +655,10 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
         corrected.append_entries_result.rejected = 0;
         corrected.append_entries_result.last_log_index = 0;
         message = &corrected;
-    } else if (message->type == RAFT_APPEND_ENTRIES_RESULT && g->reached != NULL) {
+    } else if (message->type == RAFT_APPEND_ENTRIES_RESULT) {
+        corrected = *message;
+        pace_mark_answer(io->data, &corrected.append_entries_result);
+        message = &corrected;
         tell_reach(g, ((struct raft *)io->data)->id, &message->append_entries_result);
     }
 
@@ -661,6 +667,8 @@ int guard_io_send(struct raft_io *io, struct raft_io_send *req, const struct raf
     if (message->type != RAFT_APPEND_ENTRIES)
         return g->original.send(io, req, message, cb);
     guard_note_heartbeat(g, message->server_id);
+    if (g->ticking != NULL)
+        pace_mark_heartbeat(&g->pace, &corrected.append_entries);
     return split_entries_send(g->original.send, io, req, message, cb);
 }
 

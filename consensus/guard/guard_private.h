@@ -5,6 +5,7 @@
 #include "base/histogram.h"
 #include "consensus/guard/forget_leader.h"
 #include "consensus/guard/guard.h"
+#include "consensus/guard/heartbeat_pace.h"
 #include "consensus/guard/longest_log_first.h"
 #include "consensus/guard/resend.h"
 #include "consensus/storage/cut.h"
@@ -77,6 +78,7 @@ struct guard {
     void *room_data;
     struct resend resend;
     struct forget_leader forget_leader;
+    struct heartbeat_pace pace;
     raft_index told_commit;  /* The highest commit index that a leader has sent, */
     uint64_t told_commit_ms; /* and when it first came. */
     uint64_t idle_ms;        /* See consensus_get_last_idle_time(). */
@@ -193,7 +195,6 @@ void guard_stop_term_writer(struct guard *g);
 
 /* --------------------------------------------------------------- tick.c */
 
-void guard_tick(struct raft_io *io);
 /* Note that raft sends server `id` an AppendEntries. */
 void guard_note_heartbeat(struct guard *g, raft_id id);
 /* Note that raft asks for a snapshot, for one of its followers. */

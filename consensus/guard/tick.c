@@ -1,4 +1,4 @@
-/* Wraps libraft's periodic tick, to add the heartbeats that it omits.
+/* Wraps libraft's tick, to add the heartbeats that it omits. heartbeat_pace.h says when it is due.
  *
  * Invariant: each tick of a leader sends a heartbeat or entries to every voter and non-voter. */
 #include <stdlib.h>
@@ -100,6 +100,7 @@ void guard_tick(struct raft_io *io)
     unsigned heartbeat_ms = r->heartbeat_timeout;
     struct tick tick = {0};
 
+    pace_before_tick(&g->pace, r, io->time(io));
     if (g->held || guard_term_is_unsaved(g) || must_defer_to_longer_log(&g->longest, r))
         return;
     g->ticking = &tick;
@@ -107,6 +108,7 @@ void guard_tick(struct raft_io *io)
     g->tick(io);
     raft_set_heartbeat_timeout(r, heartbeat_ms);
     g->ticking = NULL;
+    pace_after_tick(&g->pace, r);
     record_time_if_log_is_idle(g, r);
     if (!tick.wants_snapshot || raft_state(r) != RAFT_LEADER)
         return;
@@ -115,4 +117,18 @@ void guard_tick(struct raft_io *io)
         if (s->id != r->id && s->role != RAFT_SPARE && !server_got_heartbeat_in_tick(&tick, s->id))
             send_heartbeat(g, s);
     }
+}
+
+raft_time guard_get_next_tick(const struct guard *g)
+{
+    struct raft *r = g->io->data;
+    bool may_stand = configuration_has_voter(&r->configuration, r->id) &&
+                     !must_defer_to_longer_log(&g->longest, r);
+
+    return pace_get_next_tick(&g->pace, r, may_stand);
+}
+
+void guard_begin_rest(struct guard *g, unsigned period_ms)
+{
+    pace_begin_rest(&g->pace, g->io->data, period_ms);
 }

@@ -8,6 +8,8 @@
  * - Hanging, frozen or failed disks: A probe that only reads runs every 2 s, and wakes the log. */
 #include "node/lease/idle_log.h"
 
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "consensus/idle.h"
@@ -65,6 +67,17 @@ static bool must_wake_idle_raft_log(const struct pulse *p, uint64_t now)
            !(p->tick_under_way || replica_rests(p->config.replica));
 }
 
+/* Return whether something else is timed by the usual heartbeats. FencingAfter counts a node's
+ * silence from its last answer, and so do the witnesses of two nodes. A change to another cluster
+ * network takes nearly an election timeout, so a leader can spare none of that. */
+static bool cluster_needs_all_heartbeats(const struct pulse *p)
+{
+    for (const struct node *n = NULL; (n = cluster_next_node(pulse_state(p), n)) != NULL;)
+        if (n->fencing_after_ms > 0)
+            return true;
+    return pulse_has_passive_witness(p) || cluster_settings(pulse_state(p))->networks.len > 0;
+}
+
 enum rest_step decide_whether_log_may_idle(struct pulse *p)
 {
     struct rest *r = &p->rest;
@@ -83,6 +96,10 @@ enum rest_step decide_whether_log_may_idle(struct pulse *p)
     if (r->awake_term != 0)
         return now - r->active_ms >= QUIET_MS + lease_ms ? REST_BEGINS : REST_AWAKE;
     replica_confirm_rest(p->config.replica, well_ms);
+    /* The rest ends if the last answers are half a lease old, so keep them younger than that. */
+    if (!cluster_needs_all_heartbeats(p))
+        consensus_slow_heartbeats(p->consensus,
+                                  MIN(p->config.config->timing.pulse_ms, 2 * p->period_ms));
     return REST_GOES_ON;
 }
 

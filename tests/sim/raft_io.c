@@ -281,12 +281,14 @@ static int io_init(struct raft_io *io, raft_id id, const char *address)
 
 /* What raft_uv does at the end of a turn and before the next, with a function
  * that libraft does not export: tell those whose requests are done. The fields
- * are in raft.h. */
+ * are in raft.h. It also updates the capacity. */
 void port_fire_completed(struct process *process)
 {
     struct raft *r = process->port != NULL ? process->port->io->data : NULL;
     void ***head;
 
+    if (r != NULL)
+        r->io->capacity = disk_mood(process->port->disk) == DISK_FULL ? 0 : CAPACITY_KB;
     while (r != NULL && (head = r->legacy.requests[0]) != (void ***)r->legacy.requests) {
         struct raft_apply *req =
             (struct raft_apply *)((char *)head - offsetof(struct raft_apply, queue));
@@ -300,26 +302,6 @@ void port_fire_completed(struct process *process)
             ((struct raft_transfer *)req)->cb((struct raft_transfer *)req);
         r = process->port != NULL ? process->port->io->data : NULL;
     }
-}
-
-static void on_tick(void *arg);
-
-static void plan_tick(struct port *p)
-{
-    struct machine *m = p->process->machine;
-
-    p->next_tick = event_at(machine_when(m, machine_boot_ns(m) + p->tick_ms * MS) +
-                                rng_range(&m->rng, 1, 300) * 1000,
-                            p->process, on_tick, p, NULL);
-}
-
-static void on_tick(void *arg)
-{
-    struct port *p = arg;
-
-    plan_tick(p);
-    p->io->capacity = disk_mood(p->disk) == DISK_FULL ? 0 : CAPACITY_KB;
-    p->tick(p->io);
 }
 
 static void never_accepts(struct raft_uv_transport *t, raft_id id, const char *address,
@@ -336,12 +318,11 @@ static int io_start(struct raft_io *io, unsigned msecs, raft_io_tick_cb tick, ra
 {
     struct port *p = port_of(io);
 
-    p->tick_ms = msecs;
-    p->tick = tick;
+    (void)msecs;
+    (void)tick; /* The product has a timer of its own. */
     p->recv = recv;
     p->transport->listen(p->transport, never_accepts);
     p->process->open++;
-    plan_tick(p);
     return 0;
 }
 
@@ -369,9 +350,6 @@ static void io_close(struct raft_io *io, raft_io_close_cb cb)
     struct port *p = port_of(io);
 
     p->closed = cb;
-    if (p->next_tick != NULL)
-        event_cancel(p->next_tick);
-    p->next_tick = NULL;
     p->transport->close(p->transport, transport_closed);
 }
 

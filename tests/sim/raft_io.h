@@ -12,10 +12,7 @@ struct port {
     struct process *process;
     struct disk *disk;
     raft_id id;
-    unsigned tick_ms;
-    raft_io_tick_cb tick;
     raft_io_recv_cb recv;
-    struct event *next_tick;
     raft_io_close_cb closed;
     unsigned gets; /* Snapshots that are being read. */
     struct raft_uv_transport *transport;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "consensus/guard/guard_private.h"
 #include "node/daemon.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/keys.h"
@@ -321,6 +322,23 @@ static void verb_expect_leader(const struct words *w)
     (void)w;
     if (leader() == NULL)
         fail("nobody leads");
+}
+
+static void verb_expect_no_leader(const struct words *w)
+{
+    (void)w;
+    if (leader() != NULL)
+        fail("%s still leads", leader()->name);
+}
+
+/* expect-heartbeats slow|usual: fail unless the leader's last heartbeat was of that kind. */
+static void verb_expect_heartbeats(const struct words *w)
+{
+    verb_expect_leader(w);
+    bool are_slow = leader()->daemon->guard->pace.announced_ms != 0;
+
+    if (are_slow != (strcmp(w->word[1], "slow") == 0))
+        fail("the heartbeats are not %s", w->word[1]);
 }
 
 static void verb_backup(const struct words *w)
@@ -719,6 +737,8 @@ static const struct {
     {"install", verb_install, 3, false},
     {"expect-attempt", verb_expect_attempt, 3, false},
     {"expect-leader", verb_expect_leader, 1, false},
+    {"expect-no-leader", verb_expect_no_leader, 1, false},
+    {"expect-heartbeats", verb_expect_heartbeats, 2, false},
     {"crowd", verb_crowd, 2, false},
     {"readers", verb_readers, 2, false},
     {"disk", verb_disk, 3, true},

@@ -102,6 +102,12 @@ static int io_recover(struct raft_io *io, const struct raft_configuration *conf)
     return 0;
 }
 
+static raft_time io_time(struct raft_io *io)
+{
+    (void)io;
+    return 0;
+}
+
 static void io_close(struct raft_io *io, raft_io_close_cb cb)
 {
     cb(io);
@@ -141,6 +147,7 @@ void fake_open(struct fake *f)
     f->io = (struct raft_io){.impl = f,
                              .data = &f->raft,
                              .close = io_close,
+                             .time = io_time,
                              .send = io_send,
                              .load = io_load,
                              .recover = io_recover,

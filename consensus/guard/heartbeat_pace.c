@@ -1,0 +1,170 @@
+#include "consensus/guard/heartbeat_pace.h"
+
+#include <limits.h>
+#include <sys/param.h>
+
+enum { STEP_MS = 5 }; /* Messages carry a delay in one byte, in steps of this length. */
+
+static unsigned get_longest_delay_ms(const struct raft *raft)
+{
+    return MIN(raft->election_timeout / 2 / STEP_MS, UCHAR_MAX) * STEP_MS;
+}
+
+static raft_index get_last_index(const struct raft *raft)
+{
+    return raft_last_index((struct raft *)raft);
+}
+
+/* ------------------------------------------------------------------- as leader */
+
+void pace_begin_rest(struct heartbeat_pace *p, const struct raft *raft, unsigned period_ms)
+{
+    p->period_ms = period_ms;
+    p->rest_index = get_last_index(raft);
+    p->rest_term = raft->current_term;
+}
+
+/* A handover and a promotion add no entry at first, but libraft times them with its ticks. */
+static bool is_resting(const struct heartbeat_pace *p, const struct raft *raft)
+{
+    return p->period_ms != 0 && raft->state == RAFT_LEADER && raft->current_term == p->rest_term &&
+           get_last_index(raft) == p->rest_index && raft->commit_index == p->rest_index &&
+           raft->leader_state.transferee == 0 && raft->leader_state.promotee_id == 0;
+}
+
+static bool all_have_answered(const struct heartbeat_pace *p)
+{
+    return p->counts_answers && p->awaited_count == 0;
+}
+
+static bool may_sleep(const struct heartbeat_pace *p)
+{
+    return all_have_answered(p) && p->announced_ms <= p->accepted_ms;
+}
+
+static unsigned choose_delay_ms(const struct heartbeat_pace *p, const struct raft *raft,
+                                raft_time now_ms)
+{
+    unsigned gap_ms = p->period_ms - (unsigned)(now_ms % p->period_ms);
+
+    if (!all_have_answered(p) || now_ms < p->calm_ms || gap_ms <= raft->heartbeat_timeout)
+        return 0;
+    return MIN(gap_ms - raft->heartbeat_timeout, p->accepted_ms);
+}
+
+static void await_answers(struct heartbeat_pace *p, const struct raft *raft)
+{
+    const struct raft_configuration *c = &raft->configuration;
+
+    p->accepted_ms = get_longest_delay_ms(raft);
+    p->awaited_count = 0;
+    for (unsigned i = 0; i < c->n; i++)
+        if (c->servers[i].id != raft->id && c->servers[i].role != RAFT_SPARE)
+            p->awaited[p->awaited_count++] = c->servers[i].id;
+}
+
+void pace_before_tick(struct heartbeat_pace *p, const struct raft *raft, raft_time now_ms)
+{
+    raft_time usual_ms = p->ticked_ms + raft->heartbeat_timeout;
+    bool rests = is_resting(p, raft) && raft->configuration.n <= PACE_SERVERS_MAX;
+
+    p->slept_ms = 0;
+    if (may_sleep(p) && now_ms > usual_ms)
+        p->slept_ms = (unsigned)MIN(now_ms - usual_ms, p->announced_ms);
+    if (p->counts_answers && p->awaited_count > 0)
+        p->calm_ms = now_ms + PACE_CALM_MS;
+    p->announced_ms = rests ? choose_delay_ms(p, raft, now_ms) : 0;
+    p->counts_answers = rests;
+    if (rests)
+        await_answers(p, raft);
+    p->ticked_ms = now_ms;
+    p->expected_ms = 0;
+}
+
+/* The tick has seen the answers, and has restarted libraft's count. The new start is still later
+ * than those answers, which came within h. So the next tick does not count them again. */
+void pace_after_tick(const struct heartbeat_pace *p, struct raft *raft)
+{
+    if (raft->state == RAFT_LEADER && raft->election_timer_start >= p->ticked_ms)
+        raft->election_timer_start -= p->slept_ms;
+}
+
+void pace_mark_heartbeat(const struct heartbeat_pace *p, struct raft_append_entries *heartbeat)
+{
+    heartbeat->version = (unsigned char)((p->announced_ms + STEP_MS - 1) / STEP_MS);
+}
+
+bool pace_on_answer(struct heartbeat_pace *p, const struct raft *raft,
+                    const struct raft_message *message, raft_time now_ms)
+{
+    const struct raft_append_entries_result *answer = &message->append_entries_result;
+
+    if (!p->counts_answers || answer->term != p->rest_term || answer->rejected != 0 ||
+        answer->last_log_index < p->rest_index || now_ms >= p->ticked_ms + raft->heartbeat_timeout)
+        return false;
+    p->accepted_ms = MIN(p->accepted_ms, (unsigned)(answer->features >> CHAR_BIT) * STEP_MS);
+    for (unsigned i = 0; i < p->awaited_count; i++) {
+        if (p->awaited[i] != message->server_id)
+            continue;
+        p->awaited[i] = p->awaited[--p->awaited_count];
+        return p->awaited_count == 0 && is_resting(p, raft);
+    }
+    return false;
+}
+
+static raft_time get_next_tick_of_leader(const struct heartbeat_pace *p, const struct raft *raft)
+{
+    raft_time usual_ms = p->ticked_ms + raft->heartbeat_timeout;
+    raft_time step_down_ms = raft->election_timer_start + raft->election_timeout;
+
+    if (may_sleep(p) && is_resting(p, raft))
+        return usual_ms + p->announced_ms;
+    return step_down_ms > p->ticked_ms ? MIN(usual_ms, step_down_ms) : usual_ms;
+}
+
+/* ----------------------------------------------------------------- as follower */
+
+void pace_mark_answer(const struct raft *raft, struct raft_append_entries_result *answer)
+{
+    answer->features |= (unsigned short)(get_longest_delay_ms(raft) / STEP_MS << CHAR_BIT);
+}
+
+void pace_on_entries(struct heartbeat_pace *p, const struct raft *raft,
+                     const struct raft_message *message)
+{
+    const struct raft_append_entries *a = &message->append_entries;
+
+    if (raft->state != RAFT_FOLLOWER || a->term != raft->current_term)
+        return;
+    p->expected_ms = MIN((unsigned)a->version * STEP_MS, get_longest_delay_ms(raft));
+    p->heard_ms = raft->election_timer_start;
+}
+
+bool pace_expects_delay(const struct heartbeat_pace *p, const struct raft *raft)
+{
+    return p->expected_ms != 0 && raft->state == RAFT_FOLLOWER &&
+           raft->follower_state.current_leader.id != 0 && raft->election_timer_start == p->heard_ms;
+}
+
+/* libraft looks at its timeout only in a tick, so a later tick is a longer timeout. This maps the
+ * timeouts T .. 2T evenly to T + d .. 2T. A server that does not stand forgets its leader when the
+ * first voter may ask for its vote (forget_leader.h). */
+static raft_time get_delayed_timeout_ms(const struct heartbeat_pace *p, const struct raft *raft,
+                                        bool may_stand)
+{
+    raft_time least_ms = raft->election_timeout, most_ms = 2 * least_ms;
+    raft_time drawn_ms =
+        may_stand ? MIN(raft->follower_state.randomized_election_timeout, most_ms) : least_ms;
+
+    return drawn_ms + p->expected_ms * (most_ms - drawn_ms) / least_ms;
+}
+
+raft_time pace_get_next_tick(const struct heartbeat_pace *p, const struct raft *raft,
+                             bool may_stand)
+{
+    if (raft->state == RAFT_LEADER)
+        return get_next_tick_of_leader(p, raft);
+    if (pace_expects_delay(p, raft))
+        return p->heard_ms + get_delayed_timeout_ms(p, raft, may_stand);
+    return p->ticked_ms + raft->heartbeat_timeout;
+}
