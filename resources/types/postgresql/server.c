@@ -142,10 +142,14 @@ const char *server_start(struct instance *in, const char *role, const char *cons
     if (fault != NULL || argv == NULL)
         return fault != NULL ? fault : server_write_role_conf(in, role);
     server.log_from = program_log_size();
-    pid_t pid =
-        tool_spawn(in, options != NULL ? argv_join(in, argv, options) : argv, STDERR_FILENO, false);
+    struct spawn child;
+
+    errno = tool_spawn(in, &child, options != NULL ? argv_join(in, argv, options) : argv,
+                       STDERR_FILENO, SPAWN_FOREVER, false);
+    pid_t pid = child.pid;
     int process = pid > 0 ? pidfd_of(pid) : -1;
 
+    spawn_release(&child); /* The server is tracked like one that an earlier driver has started. */
     if (process < 0)
         return instance_text(in, "the server cannot be started: %s", strerror(errno));
     track_server(pid, process);

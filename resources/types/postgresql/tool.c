@@ -1,18 +1,15 @@
 #include "resources/types/postgresql/tool.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/array.h"
-#include "base/os/pidfd.h"
 #include "resources/guardian/exec.h"
 #include "resources/schema/quote.h"
 
@@ -38,19 +35,21 @@ const char *const *argv_join(struct instance *in, const char *const *first,
     return all;
 }
 
-pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool is_tool)
+int tool_spawn(struct instance *in, struct spawn *child, const char *const *argv, int output,
+               uint32_t limit_ms, bool is_tool)
 {
+    const struct spawn_plan plan = {.output = output,
+                                    .errors = SPAWN_TO_OUTPUT,
+                                    .group = SPAWN_OWN_SESSION,
+                                    .limit_ms = limit_ms,
+                                    .excuses_cpu_wait = limit_ms != SPAWN_FOREVER};
     const char *path =
         strchr(argv[0], '/') != NULL ? argv[0] : instance_text(in, "%s/%s", in->bin, argv[0]);
     const char *const *words = argv_join(in, ARGV(path), argv + 1);
-    pid_t pid = fork();
 
-    if (pid != 0)
-        return pid;
-    setsid();
+    if (!spawn_fork(child, &plan))
+        return child->error;
     signal(SIGPIPE, SIG_DFL);
-    dup2(output, STDOUT_FILENO);
-    dup2(output, STDERR_FILENO);
     account_become_root(true);
     setenv("HOME", account_home(), 1);
     if (is_tool)
@@ -63,47 +62,41 @@ pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool 
     _exit(127);
 }
 
-void tool_start(struct instance *in, struct tool *t, const char *const *argv)
+void tool_start_into(struct instance *in, struct tool *t, const char *const *argv, int output,
+                     uint32_t limit_ms)
 {
-    t->output = memfd_create("output", MFD_CLOEXEC);
-    t->pid = t->output >= 0 ? tool_spawn(in, argv, t->output, true) : -1;
-    if (t->pid < 0)
-        dprintf(t->output, "error: %s cannot be run: %s\n", argv[0], strerror(errno));
+    *t = (struct tool){.is_pending = true, .child.status = -1, .output = output};
+    if (output >= 0 && tool_spawn(in, &t->child, argv, output, limit_ms, true) != 0)
+        dprintf(output, "error: %s cannot be run: %s\n", argv[0], strerror(t->child.error));
 }
 
-bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret)
+void tool_start(struct instance *in, struct tool *t, const char *const *argv)
 {
-    struct pollfd process = {.fd = t->pid > 0 ? pidfd_of(t->pid) : -1, .events = POLLIN};
-    char *output = arena_alloc(&in->arena, OUTPUT_BYTES + 1);
-    int status = -1;
+    tool_start_into(in, t, argv, memfd_create("output", MFD_CLOEXEC), SPAWN_FOREVER);
+}
 
-    if (process.fd >= 0) {
-        poll(&process, 1, (int)wait_ms);
-        close(process.fd);
-    }
-    bool has_ended = t->pid <= 0 || waitpid(t->pid, &status, WNOHANG) != 0;
+bool tool_exited(struct instance *in, struct tool *t, struct tool_result *ret)
+{
+    char *output = arena_alloc(&in->arena, OUTPUT_BYTES + 1);
+    bool has_ended = spawn_poll(&t->child, 0);
     off_t from = MAX(lseek(t->output, 0, SEEK_CUR) - OUTPUT_BYTES, 0);
 
     ret->output = pread(t->output, output, OUTPUT_BYTES, from) >= 0 ? output : strerror(errno);
-    ret->has_succeeded = has_ended && status == 0;
-    if (has_ended) {
-        close(t->output);
-        t->pid = 0;
-    }
+    ret->has_succeeded = has_ended && t->is_pending && t->child.status == 0;
+    if (has_ended)
+        tool_kill(t);
     return has_ended;
 }
 
 void tool_kill(struct tool *t)
 {
-    if (t->pid <= 0)
+    if (!t->is_pending)
         return;
-    account_become_root(true); /* The child may not have changed its user or process group yet. */
-    kill(-t->pid, SIGKILL);
-    kill(t->pid, SIGKILL);
+    account_become_root(true); /* The child may not have changed its user yet. */
+    spawn_stop(&t->child);
     account_become_root(false);
-    waitpid(t->pid, NULL, 0);
     close(t->output);
-    t->pid = 0;
+    t->is_pending = false;
 }
 
 struct tool_result tool_run(struct instance *in, const char *const *argv, uint32_t limit_ms)
@@ -112,11 +105,13 @@ struct tool_result tool_run(struct instance *in, const char *const *argv, uint32
     struct tool t;
 
     driver_progress(limit_ms, "%s", argv[0]);
-    tool_start(in, &t, argv);
-    if (!tool_exited(in, &t, limit_ms, &result)) {
-        tool_kill(&t);
-        result.output = "the program timed out";
-    }
+    tool_start_into(in, &t, argv, memfd_create("output", MFD_CLOEXEC), limit_ms);
+    account_become_root(true); /* For the kill at the limit, as in tool_kill(). */
+    spawn_wait(&t.child, SPAWN_FOREVER);
+    account_become_root(false);
+    tool_exited(in, &t, &result);
+    if (t.child.timed_out)
+        result = (struct tool_result){.output = "the program timed out"};
     return result;
 }
 

@@ -3,13 +3,15 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_TOOL_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_TOOL_H
 
+#include "base/os/spawn.h"
 #include "resources/types/postgresql/instance.h"
 
 /* A list of arguments, NULL after the last. */
 #define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 struct tool {
-    pid_t pid; /* The program's process; 0: not running. */
+    bool is_pending; /* It was started, and its result has not been taken. */
+    struct spawn child;
     int output;
 };
 
@@ -20,16 +22,20 @@ struct tool_result {
 
 const char *const *argv_join(struct instance *in, const char *const *first,
                              const char *const *second);
-/* Fork a process that executes `argv`, and writes to `output`. A program without a slash is one of
- * PostgreSQL's. The process outlives the driver, unless `is_tool`. Returns -1 with errno. */
-pid_t tool_spawn(struct instance *in, const char *const *argv, int output, bool is_tool);
+/* Execute `argv` in a child that writes to `output`. A program without a slash is one of
+ * PostgreSQL's. The process outlives the driver, unless `is_tool`. Returns 0 or an errno. */
+int tool_spawn(struct instance *in, struct spawn *child, const char *const *argv, int output,
+               uint32_t limit_ms, bool is_tool);
 
 /* Start a program in the background. A failure to start shows up in the program's result. */
 void tool_start(struct instance *in, struct tool *t, const char *const *argv);
-/* Wait up to `wait_ms`, and return whether the program has exited. `ret` gets the output so far. */
-bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret);
+/* The same, with the file that gets the output, which `t` takes. */
+void tool_start_into(struct instance *in, struct tool *t, const char *const *argv, int output,
+                     uint32_t limit_ms);
+/* Return whether the program has exited. `ret` gets the output so far. */
+bool tool_exited(struct instance *in, struct tool *t, struct tool_result *ret);
 void tool_kill(struct tool *t);
-/* Run a program to completion, or kill it after `limit_ms`. */
+/* Run a program to completion, or kill it after `limit_ms`, not counting its wait for a CPU. */
 struct tool_result tool_run(struct instance *in, const char *const *argv, uint32_t limit_ms);
 /* Get the line of `output` that says what went wrong: the last error, or else the last line. It is
  * marked as a private quote (resources/schema/quote.h). */

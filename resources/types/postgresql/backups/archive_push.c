@@ -163,7 +163,7 @@ static void poll_command(struct instance *in, const struct ledger *l)
 {
     struct tool_result result;
 
-    if (!tool_exited(in, &push.tool, 0, &result)) {
+    if (!tool_exited(in, &push.tool, &result)) {
         if (elapsed_ms(push.since_ms) < COMMAND_MS)
             return;
         tool_kill(&push.tool);
@@ -184,7 +184,7 @@ static void poll_command(struct instance *in, const struct ledger *l)
 uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *command,
                            uint64_t position)
 {
-    if (push.tool.pid != 0)
+    if (push.tool.is_pending)
         poll_command(in, l);
     push.is_archived &= ledger_owes(l, push.file.timeline, push.file.first);
     if (push.is_archived && !ledger_settle(l, push.file)) {
@@ -198,7 +198,7 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
         next++;
     push.has_work = files.count > 0 || push.is_archived;
     push.rests &= elapsed_ms(push.since_ms) < push.again_ms;
-    if (push.tool.pid != 0 || push.is_archived) {
+    if (push.tool.is_pending || push.is_archived) {
         in->is_busy |= push.failures == 0 && elapsed_ms(push.since_ms) < BUSY_MS;
     } else if (files.count == 0) {
         archive_push_cancel();
@@ -220,7 +220,7 @@ void archive_push_confirm(void)
 
 bool archive_push_is_running(void)
 {
-    return push.tool.pid != 0 || push.is_archived;
+    return push.tool.is_pending || push.is_archived;
 }
 
 bool archive_push_makes_progress(void)

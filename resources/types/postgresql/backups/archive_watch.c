@@ -137,7 +137,7 @@ const char *archive_watch_timelines(struct instance *in)
     bool is_urgent = in->database.skipped != 0 && !watch.swept.has_own;
     struct tool_result result;
 
-    if (watch.sweep.asked != 0 && tool_exited(in, &q->tool, 0, &result)) {
+    if (watch.sweep.asked != 0 && tool_exited(in, &q->tool, &result)) {
         note_history(in, result.has_succeeded, strstr(result.output, DIFFERS) != NULL);
         ask_for_history(in, next_timeline(in, result.has_succeeded));
     } else if (watch.sweep.asked != 0
@@ -188,9 +188,9 @@ void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiti
     struct question *q = &watch.of_backlog;
     struct tool_result result;
 
-    if (q->tool.pid != 0 && tool_exited(in, &q->tool, 0, &result)) {
+    if (q->tool.is_pending && tool_exited(in, &q->tool, &result)) {
         watch.is_missing = !result.has_succeeded;
-    } else if (q->tool.pid != 0 && elapsed_ms(q->begin_ms) >= LOOK_EVERY_MS) {
+    } else if (q->tool.is_pending && elapsed_ms(q->begin_ms) >= LOOK_EVERY_MS) {
         tool_kill(&q->tool);
         watch.is_missing = true;
     }
@@ -202,7 +202,7 @@ void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiti
         l->discarded_end = watch.doubted.end;
     }
     note_unseen_segments(in, l);
-    bool is_idle = q->tool.pid == 0 && !watch.is_missing;
+    bool is_idle = !q->tool.is_pending && !watch.is_missing;
 
     if (is_idle && watch.backlog != 0 && l->next > watch.backlog) {
         ask_for_segments(in, l, (struct wal_range){l->timeline, watch.backlog, l->next});

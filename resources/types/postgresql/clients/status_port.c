@@ -1,6 +1,5 @@
 #include "resources/types/postgresql/clients/status_port.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -13,10 +12,10 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/spawn.h"
 #include "resources/guardian/exec.h"
 
 enum {
@@ -43,7 +42,7 @@ struct client {
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     struct shared_status *shared;
-    pid_t child; /* 0: the port is closed. */
+    struct spawn child; /* Its `pid` is 0 if the port is closed. */
     char address[INET6_ADDRSTRLEN + 16];
 } port;
 
@@ -131,36 +130,12 @@ static _Noreturn void serve_port(int listener, int holds)
     }
 }
 
-static void close_all_but(int one, int other)
+static const char *become_user(void *instance)
 {
-    DIR *dir = opendir("/proc/self/fd");
+    const struct instance *in = instance;
 
-    if (dir == NULL)
-        _exit(1);
-    for (const struct dirent *e = NULL; (e = readdir(dir)) != NULL;) {
-        int fd = (int)strtol(e->d_name, NULL, 10);
-
-        if (fd > STDERR_FILENO && fd != one && fd != other && fd != dirfd(dir))
-            close(fd);
-    }
-    closedir(dir);
-}
-
-/* Root acts on the file of cleanup records, so the child gets a descriptor that can only read it.
- */
-static _Noreturn void become_child(struct instance *in, int listener, pid_t driver)
-{
     account_become_root(true);
-    int holds = open(instance_text(in, "/proc/self/fd/%d", in->d->holds), O_RDONLY | O_CLOEXEC);
-
-    close_all_but(listener, holds);
-    if (holds < 0 || !exec_become_user(in->user))
-        _exit(1);
-    prctl(PR_SET_NAME, "hf-status-port");
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != driver)
-        _exit(1);
-    serve_port(listener, holds);
+    return exec_become_user(in->user) ? NULL : "cannot change to its user";
 }
 
 /* ---------------------------------------------------------------- the driver */
@@ -196,7 +171,6 @@ static int listen_at(const char *host, const char *service)
 static bool open_port(struct instance *in, const char *address)
 {
     const char *host = NULL, *service = NULL;
-    pid_t driver = getpid();
 
     errno = EINVAL;
     if (!given_parse_status_address(address, &in->arena, &host, &service))
@@ -206,19 +180,31 @@ static bool open_port(struct instance *in, const char *address)
 
     if (listener < 0 && host[0] == '\0' && errno == EAFNOSUPPORT)
         listener = listen_at("0.0.0.0", service);
-    account_become_root(false);
-    if (listener < 0)
-        return false;
-    pid_t child = fork();
-    int error = errno;
+    /* Root acts on the file of cleanup records, so the child's descriptor can only read it. */
+    int holds = listener < 0 ? -1
+                             : open(instance_text(in, "/proc/self/fd/%d", in->d->holds),
+                                    O_RDONLY | O_CLOEXEC);
 
-    if (child == 0)
-        become_child(in, listener, driver);
+    account_become_root(false);
+    const struct spawn_plan plan = {.prepare = become_user,
+                                    .data = in,
+                                    .input = listener,
+                                    .passed = holds,
+                                    .closes_others = true,
+                                    .parent_death_signal = SIGKILL,
+                                    .limit_ms = SPAWN_FOREVER};
+
+    if (holds >= 0 && spawn_fork(&port.child, &plan)) {
+        prctl(PR_SET_NAME, "hf-status-port");
+        serve_port(STDIN_FILENO, SPAWN_PASSED_FD);
+    }
+    int error = holds >= 0 ? port.child.error : errno;
+
     close(listener);
-    port.child = child > 0 ? child : 0;
+    close(holds);
     snprintf(port.address, sizeof port.address, "%s", address);
     errno = error;
-    return child > 0;
+    return error == 0;
 }
 
 static bool share_status(struct served_status status)
@@ -250,12 +236,11 @@ void status_port_update(struct instance *in, struct served_status status)
 {
     const char *address = instance_get_text_property(in, "StatusAddress");
 
-    if (port.child != 0 && waitpid(port.child, NULL, WNOHANG) != 0)
-        port.child = 0;
+    spawn_poll(&port.child, 0);
     if (strcmp(address, port.address) != 0)
         status_port_close();
-    bool is_in_order =
-        address[0] == '\0' || (share_status(status) && (port.child != 0 || open_port(in, address)));
+    bool is_in_order = address[0] == '\0' ||
+                       (share_status(status) && (port.child.pid != 0 || open_port(in, address)));
 
     notice_warn(TOPIC_STATUS_PORT,
                 is_in_order ? NULL
@@ -284,11 +269,9 @@ void status_port_resume(void)
 
 void status_port_close(void)
 {
-    if (port.child == 0)
+    if (port.child.pid == 0)
         return;
     account_become_root(true); /* The child may not have changed its user yet. */
-    kill(port.child, SIGKILL);
+    spawn_stop(&port.child);
     account_become_root(false);
-    waitpid(port.child, NULL, 0);
-    port.child = 0;
 }

@@ -62,7 +62,7 @@ static void start_repair_phase(struct instance *in, enum phase phase, const char
     repair.phase = phase;
     tool_start(in, &repair.tool, argv);
     /* Have the tool's process group killed if the driver dies: pg_basebackup forks a child. */
-    holds_record_program(in->d->holds, MAX(repair.tool.pid, 0));
+    holds_record_program(in->d->holds, repair.tool.child.pid);
 }
 
 static void fail_repair(const char *what, const char *why)
@@ -161,7 +161,7 @@ static void start_pg_rewind(struct instance *in)
                   ARGV("pg_rewind", "--no-ensure-shutdown", "--progress", "--target-pgdata",
                        in->data, "--source-server", primary_conninfo(in)),
                   options));
-    holds_record_program(in->d->holds, MAX(repair.tool.pid, 0));
+    holds_record_program(in->d->holds, repair.tool.child.pid);
 }
 
 static void finish_repair(struct instance *in, const char *what, const char *fault)
@@ -349,7 +349,7 @@ bool repair_poll_progress(struct instance *in)
             advance_repair(in, NULL);
         else if (server_stalled_ms(in) > instance_get_numeric_property(in, "HangTimeout"))
             server_signal(SIGQUIT); /* Not sooner: pg_rewind needs a clean shutdown. */
-    } else if (tool_exited(in, &repair.tool, 0, &result)) {
+    } else if (tool_exited(in, &repair.tool, &result)) {
         holds_record_program(in->d->holds, 0);
         if (repair.phase == PHASE_MEASURE)
             finish_measurement(in, &result);

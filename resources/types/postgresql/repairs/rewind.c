@@ -350,8 +350,7 @@ const char *rewind_prepare(struct instance *in, const char *source)
 
 void rewind_start(struct instance *in, struct tool *t, const char *const *argv)
 {
-    t->output = rewinding.log;
-    t->pid = tool_spawn(in, argv, t->output, true);
+    tool_start_into(in, t, argv, rewinding.log, SPAWN_FOREVER);
 }
 
 static bool witness_has_lasted(void)
