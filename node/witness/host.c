@@ -219,50 +219,37 @@ void witness_host_serve_poll(struct witness_host *h, struct rpc_request *r,
     message_reply(r, &m);
 }
 
-static void on_child_closed(uv_handle_t *handle)
+static bool arbiter_runs(struct witness_host *h)
 {
-    struct witness_host *h = handle->data;
-
-    h->has_child = false;
-}
-
-static void on_child_exit(uv_process_t *child, int64_t status, int signum)
-{
-    (void)status;
-    if (signum != 0)
-        log_warn("witness", "the arbiter of the witness disk was killed by signal %d", signum);
-    uv_close((uv_handle_t *)child, on_child_closed);
+    if (h->arbiter.pid != 0 && spawn_poll(&h->arbiter, 0) && h->arbiter.signal != 0)
+        log_warn("witness", "the arbiter of the witness disk was killed by signal %d",
+                 h->arbiter.signal);
+    return h->arbiter.pid != 0;
 }
 
 /* The new arbiter process exits at once if the arbiter of a previous daemon still runs. */
 static void spawn_arbiter(struct witness_host *h)
 {
     const struct config *c = h->config.config;
-    char *args[] = {"holdfast-arbiter",
-                    "--witness-arbiter",
-                    "--config",
-                    c->path,
-                    c->log_format != NULL ? "--log-format" : NULL,
-                    c->log_format,
-                    NULL};
-    uv_stdio_container_t stdio[] = {
-        {.flags = UV_IGNORE},
-        {.flags = UV_IGNORE},
-        {.flags = c->log == NULL ? UV_INHERIT_FD : UV_IGNORE, .data.fd = STDERR_FILENO}};
-    const uv_process_options_t options = {.file = OWN_PROGRAM,
-                                          .args = args,
-                                          .flags = UV_PROCESS_DETACHED,
-                                          .stdio = stdio,
-                                          .stdio_count = 3,
-                                          .exit_cb = on_child_exit};
-    int rc = uv_spawn(h->config.loop, &h->arbiter, &options);
+    const char *args[] = {"holdfast-arbiter",
+                          "--witness-arbiter",
+                          "--config",
+                          c->path,
+                          c->log_format != NULL ? "--log-format" : NULL,
+                          c->log_format,
+                          NULL};
+    const struct spawn_plan plan = {.argv = args,
+                                    .path = OWN_PROGRAM,
+                                    .input = SPAWN_NULL,
+                                    .output = SPAWN_NULL,
+                                    .errors = c->log == NULL ? SPAWN_INHERIT : SPAWN_NULL,
+                                    .group = SPAWN_OWN_SESSION,
+                                    .limit_ms = SPAWN_FOREVER};
 
-    h->arbiter.data = h;
-    h->has_child = true;
-    if (rc == 0)
-        return;
-    log_error("witness", "cannot start the arbiter of the witness disk: %s", uv_strerror(rc));
-    uv_close((uv_handle_t *)&h->arbiter, on_child_closed);
+    spawn_start(&h->arbiter, &plan);
+    if (spawn_await_start(&h->arbiter) != 0)
+        log_error("witness", "cannot start the arbiter of the witness disk: %s",
+                  uv_strerror(-h->arbiter.error));
 }
 
 static void supervise_arbiter(struct witness_host *h, uint64_t now)
@@ -270,6 +257,7 @@ static void supervise_arbiter(struct witness_host *h, uint64_t now)
     char text[WITNESS_TEXT_BYTES];
     const char *setting = format_witness_setting(h, text);
     bool is_removed = setting != NULL && setting[0] == '\0';
+    bool has_child = arbiter_runs(h);
 
     if (is_removed && h->spawned_ms != 0)
         self_report_set_problem(h->config.reports, TROUBLE_WITNESS, NULL);
@@ -282,7 +270,7 @@ static void supervise_arbiter(struct witness_host *h, uint64_t now)
                                 "the node cannot run the disk witness: its arbiter process hangs "
                                 "or cannot start. Check its connection to the witness disk, and "
                                 "run `holdfastd --check` there");
-    if (h->has_child || now - h->spawned_ms < SPAWN_MS ||
+    if (has_child || now - h->spawned_ms < SPAWN_MS ||
         (h->spawned_ms != 0 && now - h->polled_ms < SPAWN_MS))
         return;
     h->spawned_ms = now;
@@ -325,8 +313,7 @@ void witness_host_start(struct witness_host *h, struct consensus *consensus)
 void witness_host_close(struct witness_host *h)
 {
     uv_close((uv_handle_t *)&h->timer, NULL);
-    if (h->has_child && !uv_is_closing((uv_handle_t *)&h->arbiter))
-        uv_close((uv_handle_t *)&h->arbiter, NULL);
+    spawn_release(&h->arbiter); /* It outlives this daemon. */
     if (h->step != NULL)
         subprocess_kill(h->step);
 }

@@ -3,6 +3,7 @@
 #define HOLDFAST_NODE_WITNESS_PRIVATE_H
 
 #include "base/bytes.h"
+#include "base/os/spawn.h"
 #include "node/membership/disk_witness.h"
 #include "node/witness/host.h"
 
@@ -14,8 +15,7 @@ struct witness_host {
     struct consensus *consensus;
     uv_timer_t timer;
 
-    uv_process_t arbiter;
-    bool has_child;
+    struct spawn arbiter;
     uint64_t spawned_ms;
     uint64_t polled_ms; /* When the arbiter process last polled, or else became needed. */
     /* From the arbiter's last poll: this node is trying to take the disk, or may give it up. */
