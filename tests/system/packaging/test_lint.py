@@ -154,8 +154,8 @@ def test_the_other_tools_find_their_faults_in_newer_files_that_have_not_changed(
     done = lint(repository)
     assert findings(done) == {fault for fault in planted(FAULTS)
                               if not fault[2].startswith(("clang-analyzer-", "bugprone-"))}
-    assert done.stdout.endswith("; files checked: clang-format 5, flake8 3, js-beautify 1, mypy 2, "
-                                "shellcheck 1, tsc 1, words 10\n")
+    assert done.stdout.endswith("; files checked: clang-format 5, flake8 3, forks 5, "
+                                "js-beautify 1, mypy 2, shellcheck 1, tsc 1, words 10\n")
 
 
 def test_unchanged_faults_of_older_files_are_left_alone(repository):
@@ -242,6 +242,15 @@ def test_dialect_is_refused_in_new_prose_and_in_the_whole_manual(repository):
     assert set(re.findall(r"(?m)^(\S+): .*\[words\]$", done.stdout)) == {
         f"{name}:{number}" for name, text in (old | new).items()
         for number, line in enumerate(text.split("\n"), 1) if "BAD" in line}
+
+
+def test_a_raw_fork_is_refused_outside_the_named_files_and_beyond_their_count(repository):
+    files = {"tool.h": '/* fork()\n */\nf("system()", my_fork());\nf(popen()); // forks\n',
+             "resources/main.c": "f(fork());\n", "tests/case.c": "f(fork());\n",
+             "resources/holds/mount.c": "f(_Fork()); // forks\n\nf(SYS_clone3); // forks\n"}
+    write(repository, files)
+    commit(repository, "BASE")
+    assert findings(lint(repository)) == planted(files)
 
 
 @pytest.mark.parametrize("copy", ["shallow clone", "source archive"])
