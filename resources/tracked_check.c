@@ -27,7 +27,7 @@ struct check {
 static void exit_unless_probe_passes(const struct check *c, const struct probe *p)
 {
     char why[REASON_BYTES];
-    enum probe_result result = probe_run(p, c->timeout_ms, why, sizeof why);
+    enum probe_result result = probe_run(p, c->timeout_ms, 0, why, sizeof why);
 
     if (result == PROBE_PASSED)
         return;

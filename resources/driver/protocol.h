@@ -45,6 +45,7 @@ struct driver_call {
     uint64_t in_maintenance;
     uint64_t guard; /* The disk protection (enum disk_guard) last reported since the start. */
     uint64_t has_client_lock;
+    uint64_t clock; /* Offset of the resource's clock in the file of cleanup records; 0: none. */
 };
 
 enum driver_outcome {
@@ -72,6 +73,16 @@ enum driver_news {
     DRIVER_LISTENS,     /* The clone instance wants notify actions. */
     DRIVER_UNPROVED,    /* The service was started, but may not be ready. */
     DRIVER_GUEST_USE,   /* value: the guest's memory in MiB; text: its links */
+    DRIVER_HELPER,      /* code: enum driver_helper; value: its process id, or 0 */
+    DRIVER_TIMING,      /* value: for how many ms the driver times something outside a call */
+};
+
+/* Processes that work for a resource, but are neither its service nor started by its driver. */
+enum driver_helper {
+    HELPER_MANAGER, /* The daemon that the driver asks: libvirtd, systemd, a container engine. */
+    HELPER_WORKER,  /* A process that the manager has started for the present step. */
+    HELPER_COMMAND, /* A command that the manager runs beside that one, such as ExecStop=. */
+    DRIVER_HELPERS
 };
 
 enum notice_level { NOTICE_INFO, NOTICE_WARNING };

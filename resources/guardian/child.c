@@ -172,7 +172,7 @@ static void take_signals(struct child *w)
 static int patience_ms(const struct child *w)
 {
     const uint64_t times[] = {w->undo_ms, w->output.next_check_ms, w->notify.send_ms,
-                              w->notify.stall_ms, w->suspension.next_check_ms};
+                              child_watchdog_report_ms(w), w->suspension.next_check_ms};
     uint64_t now_ms = clock_boot_ms(), first_ms = UINT64_MAX;
 
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++)

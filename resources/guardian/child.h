@@ -20,6 +20,7 @@ struct child_notify {
     uint64_t send_ms;     /* When to send the next summary to the monitor process. */
     uint64_t reported_ms;
     uint64_t stall_ms; /* When WATCHDOG=1 is overdue. */
+    uint64_t late_ms;  /* When it was last reported as late. */
 };
 
 struct child_output {
@@ -172,6 +173,8 @@ void child_report_limit_hits(const struct child *w);
 
 /* Open the socket for sd_notify(3); false with errno. */
 bool child_open_sd_notify_socket(struct child *w);
+/* Get when to report that WATCHDOG=1 is late; 0: never. */
+uint64_t child_watchdog_report_ms(const struct child *w);
 /* Read a batch of the service's sd_notify(3) messages, and send the monitor process a summary if
  * one is due; with `now`, send any pending summary at once. */
 void child_read_sd_notify(struct child *w, bool now);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -141,6 +142,19 @@ static void send_sd_notify_summary(struct child *w, uint64_t now_ms)
     n->send_ms = n->extended_ms = 0;
 }
 
+uint64_t child_watchdog_report_ms(const struct child *w)
+{
+    enum { AGAIN_MS_MIN = 250, AGAIN_PARTS = 8 }; /* The pause grows with the ping's lateness. */
+    const struct child_notify *n = &w->notify;
+    uint64_t period_ms = w->plan->watchdog_ms, early_ms = n->stall_ms - period_ms / 4;
+
+    if (n->stall_ms == 0)
+        return 0;
+    if (n->late_ms < n->stall_ms)
+        return n->late_ms < early_ms ? early_ms : n->stall_ms;
+    return n->late_ms + MIN(period_ms, MAX(AGAIN_MS_MIN, (n->late_ms - n->stall_ms) / AGAIN_PARTS));
+}
+
 void child_read_sd_notify(struct child *w, bool now)
 {
     struct child_notify *n = &w->notify;
@@ -153,9 +167,10 @@ void child_read_sd_notify(struct child *w, bool now)
     now_ms = clock_boot_ms();
     if (n->send_ms != 0 && (now || now_ms >= n->send_ms))
         send_sd_notify_summary(w, now_ms);
-    if (n->stall_ms == 0 || now_ms < n->stall_ms)
+    if (n->stall_ms == 0 || now_ms < child_watchdog_report_ms(w))
         return;
-    n->stall_ms = now_ms + w->plan->watchdog_ms;
+    n->late_ms = now_ms;
     if (monitor_socket_has_space(w))
-        child_send_event(w, GUARDIAN_STALLED, 0, 0);
+        child_send_event(w, GUARDIAN_STALLED, (int)(MAX(n->stall_ms, now_ms) - now_ms),
+                         (int)(n->stall_ms & INT32_MAX));
 }

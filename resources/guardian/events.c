@@ -34,7 +34,7 @@ static void on_service_message(struct guardian *g, const struct guardian_message
     else if (m->news == GUARDIAN_NOTIFIED && events->notified != NULL)
         events->notified(&notice, g->data);
     else if (m->news == GUARDIAN_STALLED && events->stalled != NULL)
-        events->stalled(g->data);
+        events->stalled((uint32_t)m->detail, (uint32_t)m->value, g->data);
     else if (m->news == GUARDIAN_BEHIND_SHELL && events->exited_behind_shell != NULL)
         events->exited_behind_shell(m->value, g->data);
 }

@@ -141,9 +141,10 @@ static void child_run_probe(const struct exec_order *o, const char *text, bool i
 
     if (text[0] == '\0')
         return;
-    int result = (is_http ? probe_parse_http : probe_parse_tcp)(text, &a, &probe) == NULL
-                     ? (int)probe_run(&probe, o->check->limit_ms, m.text, sizeof m.text)
-                     : PROBE_CANNOT_RUN;
+    int result =
+        (is_http ? probe_parse_http : probe_parse_tcp)(text, &a, &probe) == NULL
+            ? (int)probe_run(&probe, o->check->limit_ms, o->check->pid, m.text, sizeof m.text)
+            : PROBE_CANNOT_RUN;
     if (result == PROBE_PASSED)
         return;
     m.value = result << 8;

@@ -182,8 +182,10 @@ struct guardian_events {
     /* A file of the service is ambiguous or flawed; the command is run all the same. */
     void (*warned)(const char *text, void *data);
     void (*notified)(const struct guardian_notice *notice, void *data);
-    /* WATCHDOG=1 is overdue. Repeated every `watchdog_ms`; the guardian does nothing else. */
-    void (*stalled)(void *data);
+    /* WATCHDOG=1 is late: `left_ms` of `watchdog_ms` remain. Comes when a quarter is left, when
+     * nothing is left, and then repeatedly, with the same number `ping`. The guardian does nothing
+     * else. */
+    void (*stalled)(uint32_t ping, uint32_t left_ms, void *data);
     /* The service harms the node, and the guardian has begun to kill it as by guardian_kill(). */
     void (*exceeded)(const char *text, void *data);
     /* The lease has expired, and the guardian has begun to kill everything unprompted. */

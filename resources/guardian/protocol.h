@@ -49,9 +49,9 @@ enum guardian_news {
     GUARDIAN_EXPIRED,     /* The lease expired and the monitor did nothing:
                            * everything is being killed. value: it was being stopped */
     GUARDIAN_GONE,
-    GUARDIAN_REMARK,   /* text */
-    GUARDIAN_NOTIFIED, /* value: ready, detail: extend_ms, text: status */
-    GUARDIAN_STALLED,
+    GUARDIAN_REMARK,       /* text */
+    GUARDIAN_NOTIFIED,     /* value: ready, detail: extend_ms, text: status */
+    GUARDIAN_STALLED,      /* value: left_ms, detail: ping */
     GUARDIAN_EXCEEDED,     /* text */
     GUARDIAN_WATCHES,      /* value: the watch of inotify(7) on its log */
     GUARDIAN_CONTROLLED,   /* value: status, detail: the low half of the request's number */

@@ -34,12 +34,24 @@ bool driven_is_failed_or_killing(const struct handler *h)
     return h->state == DRIVEN_FAILED || h->state == DRIVEN_KILLING;
 }
 
+void driven_start_timer(struct handler *h, uv_timer_cb due, uint64_t ms)
+{
+    resource_timer_stop(&h->silence);
+    uv_timer_start(&h->timer, due, ms, 0);
+}
+
+void driven_stop_timers(struct handler *h)
+{
+    resource_timer_stop(&h->silence);
+    uv_timer_stop(&h->timer);
+}
+
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text)
 {
     if (driven_is_failed_or_killing(h))
         return;
     h->state = DRIVEN_FAILED;
-    uv_timer_stop(&h->timer);
+    driven_stop_timers(h);
     driven_report_status(h, how, code, text);
 }
 
@@ -58,7 +70,7 @@ static void defer_failure_report(struct handler *h, enum handler_status how, uin
     h->failure = how;
     h->code = code;
     snprintf(h->text, sizeof h->text, "%s", text);
-    uv_timer_start(&h->timer, on_failure_report_timer, 0, 0);
+    driven_start_timer(h, on_failure_report_timer, 0);
 }
 
 /* ------------------------------------------------------------------ stopping */
@@ -87,7 +99,7 @@ static void on_cleanup_timer(uv_timer_t *timer)
     }
     h->plan.only_undo = true;
     h->guardian = guardian_start(h->context->guardians, &h->plan, &driven_guardian_events, h);
-    uv_timer_start(&h->timer, report_slow_stop, h->retry_ms < SLOW_STOP_MS ? SLOW_STOP_MS : 0, 0);
+    driven_start_timer(h, report_slow_stop, h->retry_ms < SLOW_STOP_MS ? SLOW_STOP_MS : 0);
 }
 
 /* Get the longest pause between clean-up attempts. The lease may expire during a pause, which must
@@ -105,7 +117,7 @@ static void schedule_cleanup_attempt(struct handler *h)
 {
     bool held = h->driver.holds_fd >= 0 && !holds_are_empty(h->driver.holds_fd);
 
-    uv_timer_start(&h->timer, on_cleanup_timer, held ? h->retry_ms : 0, 0);
+    driven_start_timer(h, on_cleanup_timer, held ? h->retry_ms : 0);
     h->retry_ms = h->retry_ms == 0 ? RETRY_MS : h->retry_ms * 2;
     if (h->retry_ms > max_cleanup_retry_ms(h))
         h->retry_ms = max_cleanup_retry_ms(h);
@@ -119,7 +131,7 @@ void driven_kill_all(struct handler *h, bool tidy, const char *text)
         schedule_cleanup_attempt(h);
         return;
     }
-    uv_timer_start(&h->timer, report_slow_stop, SLOW_STOP_MS, 0);
+    driven_start_timer(h, report_slow_stop, SLOW_STOP_MS);
     if (tidy)
         guardian_kill(h->guardian);
     else
@@ -262,6 +274,12 @@ static struct handler *driven_open(const struct handler_context *context)
     return h;
 }
 
+static void driven_publish_clock(struct handler *h)
+{
+    if (h->clock != 0)
+        holds_write_clock(h->driver.holds_fd, h->clock, &h->context->clock->time.offset);
+}
+
 /* Create the driver's socket, and its cleanup file with the start request. False with errno. */
 static bool create_cleanup_file_and_socket(struct handler *h, const uint8_t *instructions,
                                            size_t len)
@@ -277,7 +295,9 @@ static bool create_cleanup_file_and_socket(struct handler *h, const uint8_t *ins
     if (h->driver.holds_fd < 0)
         return false;
     h->order = HOLDS_FIRST_ORDER;
-    h->stop_order = driver_write_start_request(h->driver.holds_fd, h->context, instructions, len);
+    h->stop_order =
+        driver_write_start_request(h->driver.holds_fd, h->context, instructions, len, &h->clock);
+    driven_publish_clock(h);
     if (h->stop_order == 0 || socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, link) != 0)
         return false;
     h->link = link[0];
@@ -422,6 +442,8 @@ static void on_closed(uv_handle_t *handle)
 static void driven_close(struct handler *h)
 {
     assert(h->guardian == NULL);
+    driven_stop_timers(h);
+    resource_timer_stop(&h->timing);
     credentials_remove(h->plan.secrets_dir);
     if (h->driver.holds_fd >= 0) {
         unlink(h->driver.holds_file_path);
@@ -442,6 +464,14 @@ static struct guardian *driven_guardian(const struct handler *h)
     return h->guardian;
 }
 
+static size_t driven_list_processes(const struct handler *h, pid_t *ret)
+{
+    _Static_assert(1 + DRIVER_HELPERS <= HANDLER_PROCESSES_MAX, "the driver and its helpers fit");
+    ret[0] = h->driver_pid;
+    memcpy(ret + 1, h->helpers, sizeof h->helpers);
+    return 1 + DRIVER_HELPERS;
+}
+
 const struct handler_ops driven_handler = {
     .takes_over = true,
     .open = driven_open,
@@ -452,6 +482,8 @@ const struct handler_ops driven_handler = {
     .stop_ms = driven_stop_timeout_ms,
     .waits_for = driven_describe_current_wait,
     .guardian = driven_guardian,
+    .processes = driven_list_processes,
+    .clock_changed = driven_publish_clock,
     .terminate = driven_terminate,
     .hurry = driven_kill_at_once,
     .looks_alive = driven_looks_alive,

@@ -7,38 +7,17 @@
 #include <sys/wait.h>
 
 #include "base/error.h"
-#include "base/file.h"
 #include "base/log/log.h"
 #include "resources/handler/driven_private.h"
 #include "resources/os/foreign_text.h"
 
-enum { STARVED_MS_MIN = 1000 }; /* A shorter wait for a CPU does not extend a timeout. */
-
-static void on_driver_timeout(uv_timer_t *timer);
-
-/* Get how long the driver's main thread has been runnable without a CPU; 0: unknown. */
-static uint64_t read_queued_ms(const struct handler *h)
-{
-    char path[40], text[96];
-    const char *second;
-
-    snprintf(path, sizeof path, "/proc/%d/schedstat", (int)h->driver_pid);
-    if (h->driver_pid == 0 || !file_read_line(path, text, sizeof text) ||
-        (second = strchr(text, ' ')) == NULL)
-        return 0;
-    return strtoull(second, NULL, 10) / 1000000;
-}
-
-static void start_driver_timer(struct handler *h, uint64_t ms)
-{
-    h->queued_ms = read_queued_ms(h);
-    uv_update_time(h->context->loop);
-    uv_timer_start(&h->timer, on_driver_timeout, ms, 0);
-}
+static void on_driver_timeout(void *data);
 
 static void arm_driver_timeout(struct handler *h, uint32_t wait_ms)
 {
-    start_driver_timer(h, (uint64_t)wait_ms + DRIVER_SILENCE_MS);
+    uv_timer_stop(&h->timer);
+    resource_timer_start(&h->silence, h->context->clock, (uint64_t)wait_ms + DRIVER_SILENCE_MS,
+                         on_driver_timeout, h);
 }
 
 static enum driver_verb next_driver_call_type(const struct handler *h)
@@ -61,7 +40,8 @@ struct driver_call driven_make_call(const struct handler *h, enum driver_verb ve
                                 .order = h->order,
                                 .in_maintenance = h->context->unwatched,
                                 .guard = h->guard,
-                                .has_client_lock = h->context->client_locked};
+                                .has_client_lock = h->context->client_locked,
+                                .clock = h->clock};
 }
 
 void driven_cancel_stop(struct handler *h)
@@ -141,20 +121,14 @@ static bool may_restart_driver(struct handler *h, uint32_t code, const char *wha
     return false;
 }
 
-/* A driver gets back the time for which it has waited for a CPU: a new one would only add to the
- * load. Each extension is shorter than the last by the time that the driver has run or slept in it,
- * so a driver that spins or blocks still times out. */
-static void on_driver_timeout(uv_timer_t *timer)
+static void on_driver_timeout(void *data)
 {
-    struct handler *h = timer->data;
-    uint64_t queued_ms = read_queued_ms(h);
+    struct handler *h = data;
     char byte;
 
     /* After the monitor process was frozen, its timers run before it reads the driver's reply. */
     if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
         arm_driver_timeout(h, 0);
-    else if (!h->replacing && queued_ms >= h->queued_ms + STARVED_MS_MIN)
-        start_driver_timer(h, queued_ms - h->queued_ms);
     else if (may_restart_driver(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
         driven_replace_driver(h);
 }
@@ -201,7 +175,7 @@ static void on_driver_reply(struct handler *h, const struct driver_message *m)
     enum driver_verb verb = (enum driver_verb)h->call.verb;
     bool is_check = verb == DRIVER_LOOKS_ALIVE || verb == DRIVER_IS_ALIVE;
 
-    uv_timer_stop(&h->timer);
+    driven_stop_timers(h);
     h->call.verb = 0;
     h->text[0] = '\0';
     /* Reset the crash count, except after a new driver's find(): its checks may still hang. */
@@ -264,6 +238,10 @@ static void dispatch_message(struct handler *h, const struct driver_message *m)
         events->checkpoint(++h->checkpoint, h->context->data);
     } else if (m->news == DRIVER_PID) {
         events->pid(m->value, h->context->data);
+    } else if (m->news == DRIVER_HELPER && m->code < DRIVER_HELPERS) {
+        h->helpers[m->code] = (pid_t)m->value;
+    } else if (m->news == DRIVER_TIMING) {
+        resource_timer_start(&h->timing, h->context->clock, m->value, NULL, NULL);
     } else if (m->news == DRIVER_EMBEDDED) {
         events->embedded(m->value != 0, m->text, h->context->data);
     } else if (m->news == DRIVER_GUEST_USE) {

@@ -39,7 +39,7 @@ void driven_fail_in_maintenance(struct handler *h, const char *text)
     if (h->call.verb != 0)
         driven_replace_driver(h);
     else
-        uv_timer_start(&h->timer, on_replace_driver_timer, FIND_AGAIN_MS, 0);
+        driven_start_timer(h, on_replace_driver_timer, FIND_AGAIN_MS);
     /* Release the resource's lock against stops and moves: its driver can no longer do that. */
     h->context->events->locked(NULL, h->context->data);
     h->context->events->notice(HANDLER_TOPIC_AILMENT, now_ms - h->failed_since_ms >= FORGOTTEN_MS,
@@ -60,7 +60,7 @@ static void on_start_driver(uv_timer_t *timer)
 
 void driven_start_driver_later(struct handler *h)
 {
-    uv_timer_start(&h->timer, on_start_driver, FIND_AGAIN_MS, 0);
+    driven_start_timer(h, on_start_driver, FIND_AGAIN_MS);
 }
 
 void driven_on_maintenance_changed(struct handler *h)

@@ -24,7 +24,9 @@ struct handler {
     struct guardian_driver driver; /* The descriptors in it are owned; -1: not open. */
     int link;         /* The monitor process's end of the driver's socket; -1: not open. */
     uv_poll_t poll;   /* Initialized if `link` is open. */
-    uv_timer_t timer; /* For the driver's timeout, a delayed report or a clean-up retry. */
+    uv_timer_t timer; /* For a pause, a delayed report or a clean-up retry. */
+    struct resource_timer silence; /* The driver's timeout. It never runs beside `timer`. */
+    struct resource_timer timing;  /* Keeps the resource's clock sampling, for DRIVER_TIMING. */
     unsigned open_handles;
 
     bool ready;        /* The present driver takes calls. */
@@ -40,16 +42,17 @@ struct handler {
     uint32_t unproved;      /* Number of the last driver call that reported unknown readiness. */
     unsigned message_count; /* Driver messages since `counted_since_ms` or the last call. */
     uint64_t counted_since_ms;
-    pid_t driver_pid;        /* The present driver process; 0: none. */
-    uint64_t queued_ms;      /* How long it had waited for a CPU when its timeout began. */
-    unsigned tries;          /* Drivers in a row that crashed or hung. */
-    struct driver_call call; /* The call that the driver works on; verb 0: none. */
-    enum driver_verb check;  /* The health check that is requested; 0: none. */
-    enum driver_verb action; /* The promote, demote or notify that is requested; 0: none. */
-    uint64_t order;          /* Offset of the newest driver request in the cleanup file. */
-    uint64_t stop_order;     /* Offset reserved for the stop request in the cleanup file. */
-    uint32_t order_code;     /* Error code if a stop or demote request is incomplete. */
-    const char *order_lack;  /* Static text: what that request lacks. */
+    pid_t driver_pid;              /* The present driver process; 0: none. */
+    pid_t helpers[DRIVER_HELPERS]; /* As last reported; 0: none. */
+    unsigned tries;                /* Drivers in a row that crashed or hung. */
+    struct driver_call call;       /* The call that the driver works on; verb 0: none. */
+    enum driver_verb check;        /* The health check that is requested; 0: none. */
+    enum driver_verb action;       /* The promote, demote or notify that is requested; 0: none. */
+    uint64_t order;                /* Offset of the newest driver request in the cleanup file. */
+    uint64_t stop_order;           /* Offset reserved for the stop request in the cleanup file. */
+    uint64_t clock;         /* Offset of the resource's clock in the cleanup file; 0: none. */
+    uint32_t order_code;    /* Error code if a stop or demote request is incomplete. */
+    const char *order_lack; /* Static text: what that request lacks. */
     struct control_command control;
     struct value next_instruction; /* Stop instruction preset by a control request; nil: none. */
     uint64_t retry_ms;
@@ -65,6 +68,9 @@ struct handler {
 
 void driven_report_status(const struct handler *h, enum handler_status s, uint32_t code,
                           const char *text);
+/* Start `timer` in place of the driver's timeout, or stop both. */
+void driven_start_timer(struct handler *h, uv_timer_cb due, uint64_t ms);
+void driven_stop_timers(struct handler *h);
 bool driven_is_failed_or_killing(const struct handler *h);
 /* Report the resource's first failure; later ones are its consequences, and are not reported. */
 void driven_fail(struct handler *h, enum handler_status how, uint32_t code, const char *text);

@@ -32,7 +32,7 @@ void driven_allow_suspension(struct handler *h, uint32_t limit_ms)
 void driven_suspend(struct handler *h)
 {
     guardian_suspend(h->guardian);
-    uv_timer_stop(&h->timer);
+    driven_stop_timers(h);
     h->frozen = true;
     h->check = 0;
 }

@@ -72,7 +72,7 @@ static struct bytes encode_driver_request(const struct handler_context *c,
 }
 
 uint64_t driver_write_start_request(int fd, const struct handler_context *c,
-                                    const uint8_t *instructions, size_t len)
+                                    const uint8_t *instructions, size_t len, uint64_t *ret_clock)
 {
     struct arena a = {0};
     struct value instruction;
@@ -81,6 +81,8 @@ uint64_t driver_write_start_request(int fd, const struct handler_context *c,
     struct bytes order = encode_driver_request(c, c->newest, &instruction);
     uint64_t offset = holds_append_request(fd, &order);
 
+    if (offset != 0) /* The stop request comes last, since it may outgrow its space. */
+        offset = *ret_clock = holds_reserve_request_space(fd, sizeof(struct limit_clock_offset));
     if (offset != 0)
         offset = holds_reserve_request_space(fd, order.len + STOP_MORE_BYTES);
     bytes_release(&order);

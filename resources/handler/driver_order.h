@@ -5,9 +5,10 @@
 #include "resources/handler/handler.h"
 
 /* Write the start request to the new cleanup file `fd`, and reserve space for the stop request:
- * /run may be full by then. Returns the offset of that space, or 0 with errno. */
+ * /run may be full by then. Returns the offset of that space, or 0 with errno. `ret_clock` gets the
+ * offset of a space for the resource's clock. */
 uint64_t driver_write_start_request(int fd, const struct handler_context *c,
-                                    const uint8_t *instructions, size_t len);
+                                    const uint8_t *instructions, size_t len, uint64_t *ret_clock);
 
 /* Write the driver's stop request at `offset`, with the newest properties of `c`. Its stop
  * instruction is the one for the resource's type in `instructions`, or else `preset`,

@@ -18,6 +18,7 @@
 #include "base/proplist.h"
 #include "base/value.h"
 #include "resources/guardian/guardian.h"
+#include "resources/handler/resource_clock.h"
 #include "resources/schema/control.h"
 #include "resources/schema/copy.h"
 #include "resources/schema/types.h"
@@ -49,10 +50,13 @@ enum handler_status {
 
 enum {
     HANDLER_TOPIC_AILMENT = 4, /* The resource has failed in maintenance. */
-    HANDLER_TOPIC_OVERDUE,     /* These two are the monitor's own, about checks. */
+    HANDLER_TOPIC_OVERDUE,     /* From here on, the monitor's own; two are about checks. */
     HANDLER_TOPIC_UNCHECKED,
+    HANDLER_TOPIC_STARVED, /* The resource's time limits are being extended. */
     HANDLER_TOPICS
 };
+
+enum { HANDLER_PROCESSES_MAX = CPU_WAIT_ROOTS_MAX - 2 };
 
 #define HANDLER_NO_FREEZER \
     "its node cannot create cgroups, which needs root, cgroup v2 and Linux 5.14"
@@ -100,6 +104,7 @@ struct handler_events {
 struct handler_context {
     uv_loop_t *loop;
     struct guardians *guardians; /* For types that run processes. */
+    struct resource_clock *clock; /* For every time limit that fails or kills something. */
     const char *dir;             /* The monitor's directory. */
     const char *node;
     const char *group;
@@ -180,6 +185,11 @@ struct handler_ops {
     /* Get the guardian of this run, which also runs its checks. The function, or its result, is
      * NULL if there is none. */
     struct guardian *(*guardian)(const struct handler *h);
+    /* Name up to HANDLER_PROCESSES_MAX processes whose wait for a CPU delays the resource, besides
+     * the guardian and the reported pid. Returns their number. May be NULL. */
+    size_t (*processes)(const struct handler *h, pid_t *ret);
+    /* The offset of the context's `clock` has changed. May come from inside a call. May be NULL. */
+    void (*clock_changed)(struct handler *h);
     /* Kill everything at once. Cannot fail. Comes at most once, at any time after online(). One
      * OFFLINE follows when no process is left; other events are ignored. */
     void (*terminate)(struct handler *h);

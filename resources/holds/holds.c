@@ -13,6 +13,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/memory.h"
+#include "base/os/limit_clock.h"
 #include "base/os/pidfd.h"
 #include "base/os/reset_mark.h"
 #include "resources/holds/address.h"
@@ -456,6 +457,28 @@ void holds_set_stop_within_budget(int fd, bool runs)
 bool holds_stop_is_within_budget(int fd)
 {
     return read_cleanup_file_field(fd, NOTE_TIMELY_STOP) != 0;
+}
+
+/* ------------------------------------------------------ the resource's clock */
+
+void holds_write_clock(int fd, uint64_t position, const struct limit_clock_offset *offset)
+{
+    ssize_t written = pwrite(fd, offset, sizeof *offset, (off_t)position);
+
+    (void)written; /* The space is allocated. */
+}
+
+/* A read may see half of a write, but two equal reads in a row have not. */
+void holds_read_clock(int fd, uint64_t position, struct limit_clock_offset *ret)
+{
+    struct limit_clock_offset before;
+
+    *ret = (struct limit_clock_offset){0};
+    do {
+        before = *ret;
+        if (pread(fd, ret, sizeof *ret, (off_t)position) != sizeof *ret)
+            *ret = before = (struct limit_clock_offset){0};
+    } while (before.excused_ms != ret->excused_ms || before.due_ms != ret->due_ms);
 }
 
 /* ----------------------------------------------------------- driver requests */

@@ -148,6 +148,12 @@ static inline uint32_t stop_share_of_budget_ms(uint32_t budget_ms)
     return budget_ms - budget_ms / 4;
 }
 
+/* Keep the offset of the resource's clock (base/os/limit_clock.h) at `position`, which the monitor
+ * has got from holds_reserve_request_space(). Reading gives zeros if that fails. */
+struct limit_clock_offset;
+void holds_write_clock(int fd, uint64_t position, const struct limit_clock_offset *offset);
+void holds_read_clock(int fd, uint64_t position, struct limit_clock_offset *ret);
+
 /* Append a driver request to the cleanup file. Returns its offset, or 0 with errno. */
 enum { HOLDS_FIRST_ORDER = HOLDS_MAX * sizeof(struct hold) + 2 * sizeof(uint64_t) };
 uint64_t holds_append_request(int fd, const struct bytes *order);

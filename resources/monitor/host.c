@@ -540,6 +540,7 @@ static void host_fill_env(struct host *h)
         .loop = h->loop,
         .check_timers = &h->check_timers,
         .guardians = h->guardians,
+        .sampling_turns = &h->sampling_turns,
         .dir = h->dir,
         .node = h->node,
         .cgroup_prefix = h->cgroup_prefix,

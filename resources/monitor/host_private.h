@@ -6,6 +6,7 @@
 #include <uthash.h>
 
 #include "net/rpc/rpc.h"
+#include "resources/handler/resource_clock.h"
 #include "resources/monitor/check_timer.h"
 #include "resources/monitor/host.h"
 #include "resources/monitor/lease.h"
@@ -30,6 +31,7 @@ struct host {
     struct unit_env env;
     struct check_timers check_timers;
     struct guardians *guardians;
+    struct sampling_turns sampling_turns;
     char exposed[400]; /* Why services may outlive Holdfast, and the remedy; "" if they cannot. */
     struct lease *lease;
     struct rpc_server *server;

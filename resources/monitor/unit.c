@@ -90,7 +90,7 @@ void unit_stop_timers(struct unit *u)
     unit_reset_checks(u);
     free(u->probe.online_text);
     u->probe.online_text = NULL;
-    uv_timer_stop(&u->limit);
+    resource_timer_stop(&u->limit);
     check_timer_stop(&u->looks_alive);
     check_timer_stop(&u->is_alive);
     u->check = CHECK_NONE;
@@ -387,6 +387,7 @@ static void unit_start(struct unit *u, struct life *life)
     u->life = life;
     life->context.events = &unit_events;
     life->context.data = u;
+    life->context.clock = &u->clock;
     u->handler = life->ops->open(&life->context);
     unit_set_start_timeout(u, life->pending_timeout_ms);
     unit_enter(u, MONITOR_ONLINE_PENDING, 0, "");
@@ -612,7 +613,7 @@ uint64_t unit_operation(const struct unit *u)
     return u->operation;
 }
 
-static long unit_guardian_pid(const struct unit *u)
+long unit_guardian_pid(const struct unit *u)
 {
     const struct guardian *g = u->handler != NULL && u->life->ops->guardian != NULL
                                    ? u->life->ops->guardian(u->handler)
@@ -664,8 +665,7 @@ struct unit *unit_new(const struct unit_env *env, uint64_t id, const char *name)
     u->env = env;
     u->id = id;
     u->name = xstrdup(name);
-    uv_timer_init(env->loop, &u->limit);
-    u->limit.data = u;
+    unit_init_clock(u);
     u->looks_alive = (struct check_timer){.all = env->check_timers, .data = u};
     u->is_alive = (struct check_timer){.all = env->check_timers, .data = u};
     loop_timer_init(&u->overdue, env->loop, u);
@@ -692,7 +692,7 @@ void unit_free(struct unit *u)
     assert(!unit_is_live(u));
     life_free(u->waiting);
     u->waiting = NULL;
-    uv_close((uv_handle_t *)&u->limit, unit_on_closed);
+    uv_close((uv_handle_t *)&u->clock.handle, unit_on_closed);
     check_timer_stop(&u->looks_alive);
     check_timer_stop(&u->is_alive);
     uv_close((uv_handle_t *)&u->overdue.handle, unit_on_closed);

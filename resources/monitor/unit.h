@@ -19,6 +19,7 @@
 #include "resources/link/monitor.h"
 
 struct life;
+struct sampling_turns;
 struct unit;
 
 struct unit_refusal {
@@ -32,6 +33,7 @@ struct unit_env {
     uv_loop_t *loop;
     struct check_timers *check_timers;
     struct guardians *guardians;
+    struct sampling_turns *sampling_turns;
     const char *dir;
     const char *node;
     const char *cgroup_prefix; /* Start of the path of each run's cgroup; NULL: no cgroups. */

@@ -128,7 +128,7 @@ void unit_reset_checks(struct unit *u)
     unit_kill_probe(u);
     if (u->check == CHECK_PROBE) {
         u->check = CHECK_NONE;
-        uv_timer_stop(&u->limit);
+        resource_timer_stop(&u->limit);
     }
     u->life->failed_checks = 0;
     free(u->check_failure);
@@ -178,7 +178,7 @@ void unit_pause_checks(struct unit *u)
     check_timer_stop(&u->looks_alive);
     check_timer_stop(&u->is_alive);
     if (u->check != CHECK_NONE)
-        uv_timer_stop(&u->limit);
+        resource_timer_stop(&u->limit);
     unit_start_next_control(u);
 }
 
@@ -241,7 +241,7 @@ static void on_failed(struct unit *u, bool is_certain, const char *text)
 void unit_on_probed(struct unit *u, const char *failure)
 {
     u->check = CHECK_NONE;
-    uv_timer_stop(&u->limit);
+    resource_timer_stop(&u->limit);
     if (failure == NULL) {
         on_passed(u, CHECK_PROBE);
     } else if (is_spared(u)) {
@@ -261,7 +261,7 @@ void unit_on_alive(bool alive, const char *text, void *data)
         return;
     const struct life *l = u->life;
     u->check = CHECK_NONE;
-    uv_timer_stop(&u->limit);
+    resource_timer_stop(&u->limit);
     unit_update_role(u);
     if (alive && answered == CHECK_IS_ALIVE && probe_is_set(&l->health)) {
         unit_start_next_copy_action(u);

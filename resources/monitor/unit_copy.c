@@ -82,7 +82,7 @@ void unit_start_next_copy_action(struct unit *u)
         return;
     if (u->check == CHECK_PROBE) { /* A probe that hangs must not delay a failover. */
         unit_kill_probe(u);
-        uv_timer_stop(&u->limit);
+        resource_timer_stop(&u->limit);
         loop_timer_stop(&u->overdue);
         u->check_waits = true;
     }

@@ -32,9 +32,9 @@ void unit_on_stop_blocked(const char *text, void *data)
     u->env->changed(u, u->env->data);
 }
 
-static void unit_on_slow_stop(uv_timer_t *timer)
+static void unit_on_slow_stop(void *data)
 {
-    struct unit *u = timer->data;
+    struct unit *u = data;
 
     if (u->obstacle != NULL)
         return;
@@ -45,5 +45,5 @@ static void unit_on_slow_stop(uv_timer_t *timer)
 
 void unit_arm_slow_stop_timer(struct unit *u)
 {
-    uv_timer_start(&u->limit, unit_on_slow_stop, SLOW_STOP_MS, 0);
+    loop_timer_start(&u->overdue, unit_on_slow_stop, SLOW_STOP_MS, 0);
 }

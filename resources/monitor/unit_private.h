@@ -92,14 +92,15 @@ struct unit {
     char *end_text;
 
     int64_t pending_ms; /* How long `limit` runs; NEVER: no limit. */
-    uv_timer_t limit;   /* Runs for PendingTimeout, for a check, or to note a slow termination. */
+    struct resource_clock clock;
+    struct resource_timer limit; /* Runs for PendingTimeout, or for a check. */
     struct check_timer looks_alive;
     struct check_timer is_alive;
     enum unit_check check; /* The check that has not been answered. */
     bool check_waits;      /* The handler gets `check` after the control or action that runs. */
     struct unit_probe probe;
     char *check_failure; /* Why the last health or readiness check failed; NULL: it did not. */
-    struct loop_timer overdue;     /* Runs from the start of a check until one passes. */
+    struct loop_timer overdue;     /* Runs until a check passes, or while a termination lasts. */
     uint64_t doubted_ms;           /* When it was started, by the loop's clock. */
     uint64_t took_ms[2];           /* The last run time of the thorough and of the cheap check. */
     struct unit_control *controls; /* In the order of their arrival. */
@@ -113,6 +114,8 @@ void unit_end(struct unit *u, enum monitor_resource_state state, uint32_t code, 
  * resource. */
 void unit_begin_end(struct unit *u, enum monitor_resource_state state, uint32_t code,
                     const char *text);
+
+long unit_guardian_pid(const struct unit *u); /* 0: it has no guardian. */
 
 /* Enter ONLINE, after a start. */
 void unit_come_online(struct unit *u, uint32_t code, const char *text);
@@ -151,6 +154,7 @@ bool unit_adopt_surviving_run(struct unit *u, const struct life *life);
 void unit_fail_suspended(struct unit *u, const char *why);
 const char *unit_why_not_suspendable(const struct unit *u); /* As in struct monitor_resource. */
 
+void unit_init_clock(struct unit *u);
 /* Stop the limit and the checks, and forget the check that is under way. */
 void unit_stop_timers(struct unit *u);
 /* Set how long the resource may take to start without reporting progress. */
@@ -184,6 +188,8 @@ void unit_change_checks(struct unit *u, uint32_t looks_alive_ms, uint32_t is_ali
 
 /* unit_probe.c */
 
+/* Get the resource that runs the checks of `u`: a promotion's clone instance, else `u` itself. */
+const struct unit *unit_that_runs_checks(const struct unit *u);
 bool probe_is_set(const struct guardian_check *check);
 bool probe_differs(const struct guardian_check *a, const struct guardian_check *b);
 /* Give an online service that was restarted in place the time to start. */

@@ -39,8 +39,7 @@ static const struct guardian_check *readiness_or_health_check(const struct unit 
     return awaits_readiness(u) ? &u->life->ready : &u->life->health;
 }
 
-/* Get the resource that runs the checks of `u`: a promotion's clone instance, else `u` itself. */
-static const struct unit *unit_that_runs_checks(const struct unit *u)
+const struct unit *unit_that_runs_checks(const struct unit *u)
 {
     const struct unit *copy =
         u->life->promotes != 0 ? u->env->find(u->life->promotes, u->env->data) : NULL;

@@ -5,25 +5,41 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/clock.h"
+#include "base/os/limit_clock.h"
 
 #define DIGITS "0123456789"
 
+/* The time of one probe. Its parts end when `spare_ms` of it are left. */
+struct probe_time {
+    struct time_limit limit;
+    pid_t service;
+    uint64_t spare_ms;
+};
+
 /* Wait until `fd` is ready; false with ETIMEDOUT. */
-static bool wait_ready(int fd, short events, uint64_t end_ms)
+static bool wait_ready(int fd, short events, struct probe_time *t)
 {
     struct pollfd ready = {.fd = fd, .events = events};
-    uint64_t now_ms = clock_boot_ms(), wait_ms = end_ms > now_ms ? end_ms - now_ms : 0;
 
-    errno = ETIMEDOUT;
-    return poll(&ready, 1, wait_ms < INT32_MAX ? (int)wait_ms : INT32_MAX) == 1;
+    for (;;) {
+        uint32_t step_ms = time_limit_poll(&t->limit, t->service);
+        uint64_t left_ms = time_limit_left_ms(&t->limit);
+        uint64_t wait_ms = left_ms > t->spare_ms ? MIN(step_ms, left_ms - t->spare_ms) : 0;
+
+        if (poll(&ready, 1, (int)wait_ms) == 1)
+            return true;
+        errno = ETIMEDOUT;
+        if (wait_ms == 0)
+            return false;
+    }
 }
 
-/* Connect by `end_ms`. Returns the socket, or -1 with errno. */
-static int connect_to_address(const struct addrinfo *to, uint64_t end_ms)
+/* Connect in time. Returns the socket, or -1 with errno. */
+static int connect_to_address(const struct addrinfo *to, struct probe_time *t)
 {
     int fd = socket(to->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
     socklen_t len = sizeof error;
@@ -31,7 +47,7 @@ static int connect_to_address(const struct addrinfo *to, uint64_t end_ms)
     if (fd < 0)
         return -1;
     if ((connect(fd, to->ai_addr, to->ai_addrlen) != 0 && errno != EINPROGRESS) ||
-        !wait_ready(fd, POLLOUT, end_ms) || getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
+        !wait_ready(fd, POLLOUT, t) || getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
         error = errno;
     if (error == 0)
         return fd;
@@ -42,30 +58,34 @@ static int connect_to_address(const struct addrinfo *to, uint64_t end_ms)
 
 /* Each address gets half of the remaining time, so that one which drops packets leaves time for the
  * others. Returns the socket, or -1 with the reason in *ret_why. */
-static int connect_to_any_address(const struct addrinfo *all, uint64_t end_ms, const char **ret_why)
+static int connect_to_any_address(const struct addrinfo *all, struct probe_time *t,
+                                  const char **ret_why)
 {
     int fd = -1, error = 0;
 
     for (const struct addrinfo *to = all; to != NULL && fd < 0; to = to->ai_next) {
-        fd = connect_to_address(to, to->ai_next != NULL ? (clock_boot_ms() + end_ms) / 2 : end_ms);
+        t->spare_ms = to->ai_next != NULL ? time_limit_left_ms(&t->limit) / 2 : 0;
+        fd = connect_to_address(to, t);
         if (error != ECONNREFUSED) /* Prefer "refused" to errors such as "family not supported". */
             error = errno;
     }
+    t->spare_ms = 0;
     *ret_why = strerror(error);
     return fd;
 }
 
 /* Send the request, and get the HTTP status of the response; 0 with the reason in *ret_why. */
-static int request_http_status(int fd, const char *request, uint64_t end_ms, const char **ret_why)
+static int request_http_status(int fd, const char *request, struct probe_time *t,
+                               const char **ret_why)
 {
     char line[sizeof "HTTP/1.1 200"] = "", rest[16384];
     size_t len = 0;
     ssize_t n = 1;
 
     for (; *request != '\0' && n > 0; request += n > 0 ? n : 0)
-        n = wait_ready(fd, POLLOUT, end_ms) ? send(fd, request, strlen(request), MSG_NOSIGNAL) : -1;
+        n = wait_ready(fd, POLLOUT, t) ? send(fd, request, strlen(request), MSG_NOSIGNAL) : -1;
     for (; len < sizeof line - 1 && n > 0; len += n > 0 ? (size_t)n : 0)
-        n = wait_ready(fd, POLLIN, end_ms) ? recv(fd, line + len, sizeof line - 1 - len, 0) : -1;
+        n = wait_ready(fd, POLLIN, t) ? recv(fd, line + len, sizeof line - 1 - len, 0) : -1;
     *ret_why = n < 0      ? strerror(errno)
                : len == 0 ? "connection closed without an answer"
                           : "the response is not HTTP";
@@ -73,14 +93,16 @@ static int request_http_status(int fd, const char *request, uint64_t end_ms, con
         return 0;
     /* Closing with unread data resets the connection, and servers log that. But the answer may be
      * long, or never end. */
-    end_ms = clock_boot_ms() + 100;
-    while (clock_boot_ms() < end_ms && wait_ready(fd, POLLIN, end_ms) &&
+    time_limit_release(&t->limit);
+    time_limit_start(&t->limit, 100);
+    while (time_limit_left_ms(&t->limit) > 0 && wait_ready(fd, POLLIN, t) &&
            recv(fd, rest, sizeof rest, 0) > 0)
         continue;
     return atoi(line + 9);
 }
 
-enum probe_result probe_run(const struct probe *p, uint32_t limit_ms, char *why, size_t size)
+enum probe_result probe_run(const struct probe *p, uint32_t limit_ms, pid_t service, char *why,
+                            size_t size)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
     struct addrinfo *all;
@@ -90,15 +112,18 @@ enum probe_result probe_run(const struct probe *p, uint32_t limit_ms, char *why,
         snprintf(why, size, "%.200s: %s", p->text, gai_strerror(rc));
         return PROBE_CANNOT_RUN;
     }
-    uint64_t end_ms = clock_boot_ms() + limit_ms;
+    struct probe_time t = {.service = service};
     const char *reason;
-    int fd = connect_to_any_address(all, end_ms, &reason), status = 0;
+
+    time_limit_start(&t.limit, limit_ms);
+    int fd = connect_to_any_address(all, &t, &reason), status = 0;
 
     freeaddrinfo(all);
     if (fd >= 0) {
-        status = p->request != NULL ? request_http_status(fd, p->request, end_ms, &reason) : 200;
+        status = p->request != NULL ? request_http_status(fd, p->request, &t, &reason) : 200;
         close(fd);
     }
+    time_limit_release(&t.limit);
     if (status == 0)
         snprintf(why, size, "%.200s: %s", p->text, reason);
     else

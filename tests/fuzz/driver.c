@@ -128,6 +128,11 @@ static void on_pid(long pid, void *data)
     (void)pid, (void)data;
 }
 
+static void on_clock_changed(void *data)
+{
+    (void)data;
+}
+
 static void say_all(struct handler *h, const uint8_t *data, size_t size)
 {
     for (size_t len; size >= HEAD_BYTES; data += HEAD_BYTES + len, size -= HEAD_BYTES + len) {
@@ -161,8 +166,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .suspension = on_suspension,
                                                  .pid = on_pid};
     bool has_failed = false;
-    const struct handler_context context = {
-        .loop = uv_default_loop(), .resource = "r", .events = &events, .data = &has_failed};
+    static const struct resource_clock_events clock_events = {.changed = on_clock_changed};
+    struct resource_clock clock;
+    const struct handler_context context = {.loop = uv_default_loop(),
+                                            .clock = &clock,
+                                            .resource = "r",
+                                            .events = &events,
+                                            .data = &has_failed};
     struct handler *h;
     int link[2];
 
@@ -170,6 +180,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     fuzz_quiet();
     MUST(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, link) == 0);
+    resource_clock_init(&clock, context.loop, NULL, &clock_events, NULL);
     h = driven_handler.open(&context);
     h->state = (enum driven_state)(data[0] % (DRIVEN_STOPPING + 1));
     h->link = link[0];
@@ -179,6 +190,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     h->open_handles++;
     say_all(h, data + 1, size - 1);
     driven_handler.close(h);
+    uv_close((uv_handle_t *)&clock.handle, NULL);
     uv_run(context.loop, UV_RUN_DEFAULT);
     return 0;
 }

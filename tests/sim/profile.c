@@ -63,6 +63,7 @@ static struct {
     [FEATURE_HICCUPS] = {"hiccups", 120, true},
     [FEATURE_RELEASED] = {"released", 100, true},
     [FEATURE_PAIRS] = {"pairs", 120, true},
+    [FEATURE_STARVED] = {"starved", 150, true},
 };
 
 int feature_find(const char *name)
@@ -214,6 +215,7 @@ void profile_choose_ordinary(struct profile *s, uint64_t seed)
     s->wired = has_feature(seed, FEATURE_WIRED);
     s->firewalled = has_feature(seed, FEATURE_FIREWALLED) ? firewalled_choose(seed) : 0;
     s->guests = has_feature(seed, FEATURE_GUESTS);
+    s->starved = has_feature(seed, FEATURE_STARVED);
     s->undated = has_feature(seed, FEATURE_UNDATED);
     /* Below that level only a stopped cluster can change it. */
     s->retimed = has_feature(seed, FEATURE_RETIMED) && s->level >= LIFE_FACTS_LEVEL;

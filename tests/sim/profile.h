@@ -40,6 +40,7 @@ enum feature {
     FEATURE_SET_CALLS,
     FEATURE_RELEASED,
     FEATURE_PAIRS,
+    FEATURE_STARVED,
     FEATURES
 };
 

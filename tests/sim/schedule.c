@@ -115,6 +115,7 @@ static const struct {
     NUMBER(members),
     NUMBER(restored),
     NUMBER(undated),
+    NUMBER(starved),
     NUMBER(imaged),
     NUMBER(retimed),
     NUMBER(recovered),
@@ -203,7 +204,7 @@ bool schedule_read(struct schedule *s, FILE *from)
             s->profile.members = 0;
             s->profile.restored = 0;
             s->profile.imaged = 0;
-            s->profile.undated = 0;
+            s->profile.undated = s->profile.starved = 0;
             s->profile.retimed = 0;
             s->profile.recovered = 0;
             s->profile.backlog_us = 0;

@@ -168,6 +168,7 @@ struct profile {
     unsigned guests; /* 1: there are guests, and their calls are disturbed (episodes.c). */
     unsigned disks;  /* 1: there are shared disks (disk_episodes.c). */
     unsigned tiebreaker; /* enum tiebreaker_kind: the cluster is a pair (pair.h). */
+    unsigned starved;    /* 1: resources wait for a CPU (cpu_wait.c). */
     unsigned trial;  /* 1: the history is a trial (trial.h). */
 };
 

@@ -4,11 +4,12 @@
 # libuv, sockets, disk and clocks. To replace a file of the product, define there every function of
 # that file that is called: the linker then leaves the file in the archive.
 
-# tests/sim replaces these directories, except for the comparison of paths in mount_table.c.
+# tests/sim replaces these directories, except for the comparison of paths in mount_table.c,
+# and for the clocks of resources.
 SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds guardian driver handler)
 SIM_SOURCES  := $(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
     $(call sources,base net consensus resources api node)) resources/holds/mount_table.c \
-    $(GROUPMGR_SOURCES)
+    resources/handler/resource_clock.c $(GROUPMGR_SOURCES)
 SIM_PRODUCT  := $(call archive,sim/product,$(SIM_SOURCES),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log_position_report cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <sys/wait.h>
 
 #include "base/array.h"
@@ -25,6 +26,13 @@ static void send_status(const struct handler *h, enum handler_status s, uint32_t
     h->context->events->status(s, code, text, h->context->data);
 }
 
+void process_stop_timers(struct handler *h)
+{
+    uv_timer_stop(&h->timer);
+    resource_timer_stop(&h->stop_limit);
+    resource_timer_stop(&h->ping_wait);
+}
+
 /* Report only the first failure: later failures are its consequences. */
 static void report_first_failure(struct handler *h, enum handler_status how, uint32_t code,
                                  const char *text)
@@ -32,7 +40,7 @@ static void report_first_failure(struct handler *h, enum handler_status how, uin
     if (h->state == PROCESS_FAILED || h->state == PROCESS_TERMINATING || h->state == PROCESS_GONE)
         return;
     h->state = PROCESS_FAILED;
-    uv_timer_stop(&h->timer);
+    process_stop_timers(h);
     send_status(h, how, code, text);
 }
 
@@ -245,7 +253,8 @@ static void on_timeout_extension_tick(uv_timer_t *timer)
     struct handler *h = timer->data;
     bool is_starting = h->state <= PROCESS_ONLINE && !h->context->was_ready;
 
-    if (clock_boot_ms() >= h->extended_ms || (!is_starting && h->state != PROCESS_STOPPING))
+    if (resource_clock_now_ms(h->context->clock) >= h->extended_ms ||
+        (!is_starting && h->state != PROCESS_STOPPING))
         uv_timer_stop(timer);
     else
         h->context->events->checkpoint(++h->checkpoint, h->context->data);
@@ -258,7 +267,7 @@ static void on_sd_notify_message(const struct guardian_notice *notice, void *dat
 
     snprintf(h->status, sizeof h->status, "%s", notice->status);
     if (notice->extend_ms != 0) {
-        h->extended_ms = clock_boot_ms() + notice->extend_ms;
+        h->extended_ms = resource_clock_now_ms(h->context->clock) + notice->extend_ms;
         uv_timer_start(&h->extension, on_timeout_extension_tick, 0, CHECKPOINT_MS);
     }
     if (!notice->ready || !h->awaits_notice)
@@ -268,14 +277,27 @@ static void on_sd_notify_message(const struct guardian_notice *notice, void *dat
         await_readiness(h);
 }
 
-static void on_service_watchdog_timeout(void *data)
+/* The guardian counts real time, and keeps reporting until the ping comes. The service hangs once
+ * the time that was left at the first report has also passed on the resource's clock. */
+static void on_service_watchdog_late(uint32_t ping, uint32_t left_ms, void *data)
 {
+    enum { JITTER_MS = 50 }; /* Of the reports' way from the guardian. */
     struct handler *h = data;
+    uint64_t now_ms = resource_clock_now_ms(h->context->clock);
+    bool is_watched = h->state == PROCESS_ONLINE && h->context->was_ready &&
+                      !h->context->unwatched && !h->context->suspended;
     char text[80];
 
-    if (h->state != PROCESS_ONLINE || !h->context->was_ready || h->context->unwatched ||
-        h->context->suspended)
+    if (!is_watched || ping != h->missed_ping)
+        h->ping_due_ms = now_ms + (is_watched ? left_ms : h->plan.watchdog_ms);
+    h->missed_ping = ping;
+    if (!is_watched)
         return;
+    if (left_ms > 0 || now_ms + JITTER_MS < h->ping_due_ms) {
+        resource_timer_start(&h->ping_wait, h->context->clock,
+                             MAX(h->ping_due_ms, now_ms) - now_ms + JITTER_MS, NULL, NULL);
+        return;
+    }
     snprintf(text, sizeof text,
              "the service hangs: no WATCHDOG=1 in WatchdogTimeout (%" PRIu32 " ms)",
              h->plan.watchdog_ms);
@@ -357,7 +379,7 @@ static void on_all_processes_gone(void *data)
 {
     struct handler *h = data;
 
-    uv_timer_stop(&h->timer);
+    process_stop_timers(h);
     guardian_free(h->guardian);
     h->guardian = NULL;
     if (run_stop_command_in_new_guardian(h))
@@ -384,7 +406,7 @@ const struct guardian_events process_guardian_events = {
     .remark = on_limit_message,
     .warned = on_guardian_warning,
     .notified = on_sd_notify_message,
-    .stalled = on_service_watchdog_timeout,
+    .stalled = on_service_watchdog_late,
     .exceeded = on_resource_limit_exceeded,
     .expired = on_killed_after_lease_expiry,
     .suspension = on_suspension_changed,

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
@@ -67,13 +66,14 @@ static void process_configured(struct handler *h)
 
 /* ------------------------------------------------------------------ offline */
 
-static void on_stop_timeout(uv_timer_t *timer)
+static void on_stop_timeout(void *data)
 {
-    struct handler *h = timer->data;
-    uint64_t now_ms = clock_boot_ms();
+    struct handler *h = data;
+    struct resource_clock *clock = h->context->clock;
+    uint64_t now_ms = resource_clock_now_ms(clock);
 
     if (now_ms < h->extended_ms) {
-        uv_timer_start(&h->timer, on_stop_timeout, h->extended_ms - now_ms, 0);
+        resource_timer_start(&h->stop_limit, clock, h->extended_ms - now_ms, on_stop_timeout, h);
         return;
     }
     log_warn("process", "%s: did not stop in %" PRIu32 " ms: killing it", h->context->resource,
@@ -92,7 +92,7 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     bool by_command = h->plan.commands[GUARDIAN_STOP] != NULL &&
                       !(h->plan.one_shot && h->state == PROCESS_STARTING);
 
-    uv_timer_stop(&h->timer);
+    process_stop_timers(h);
     h->extended_ms = 0;
     if (rc == 0)
         rc = proplist_value_dword(&found.value, &orderly);
@@ -113,7 +113,8 @@ static void process_offline(struct handler *h, const uint8_t *instructions, size
     guardian_stop(h->guardian, !by_command);
     if (by_command)
         guardian_run(h->guardian, GUARDIAN_STOP);
-    uv_timer_start(&h->timer, on_stop_timeout, process_stop_timeout_ms(h), 0);
+    resource_timer_start(&h->stop_limit, h->context->clock, process_stop_timeout_ms(h),
+                         on_stop_timeout, h);
 }
 
 /* Return extra time only if StopTimeout is set. If its default were added, too, the monitor would
@@ -129,7 +130,7 @@ static uint64_t process_stop_ms(const struct handler *h)
 
 static void process_terminate(struct handler *h)
 {
-    uv_timer_stop(&h->timer);
+    process_stop_timers(h);
     h->state = PROCESS_TERMINATING;
     h->killed = h->misinstructed = false;
     h->cut_code = 0;
@@ -244,6 +245,7 @@ static void on_closed(uv_handle_t *handle)
 static void process_close(struct handler *h)
 {
     assert(h->guardian == NULL);
+    process_stop_timers(h);
     credentials_remove(h->plan.secrets_dir);
     uv_close((uv_handle_t *)&h->timer, on_closed);
     uv_close((uv_handle_t *)&h->extension, on_closed);

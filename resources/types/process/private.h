@@ -23,14 +23,18 @@ struct handler {
     struct guardian *guardian; /* NULL before the start and after all processes are gone. */
     struct guardian_plan plan;
     struct control_command control;
-    uint64_t started_ms;  /* When the command began, by clock_boot_ms(). */
-    uv_timer_t timer;     /* Fires at StopTimeout, or for a delayed status report. */
-    char remark[320];     /* Message about a resource limit that was hit, or "". */
-    char status[320];     /* The last STATUS of sd_notify(3). */
-    char warning[320];    /* The first warning about a file of the service; "": none. */
-    bool awaits_notice;   /* The service must send READY=1, and has not yet. */
-    uv_timer_t extension; /* Shows progress until `extended_ms`. */
-    uint64_t extended_ms; /* End of the extra time requested, by clock_boot_ms(). */
+    uint64_t started_ms;              /* When the command began, by clock_boot_ms(). */
+    uv_timer_t timer;                 /* For a delayed status report. */
+    struct resource_timer stop_limit; /* StopTimeout. */
+    char remark[320];                 /* Message about a resource limit that was hit, or "". */
+    char status[320];                 /* The last STATUS of sd_notify(3). */
+    char warning[320];                /* The first warning about a file of the service; "": none. */
+    bool awaits_notice;               /* The service must send READY=1, and has not yet. */
+    uv_timer_t extension;             /* Shows progress until `extended_ms`. */
+    uint64_t extended_ms; /* End of the extra time requested, by the resource's clock. */
+    uint32_t missed_ping; /* The guardian's number for the last WATCHDOG=1 that was late. */
+    uint64_t ping_due_ms; /* When that one is overdue, by the resource's clock. */
+    struct resource_timer ping_wait; /* Keeps the clock sampling until then. */
     uint32_t checkpoint;
     unsigned open_handles;
     int stop_status;    /* Wait status of the last run of StopCommand. */
@@ -56,6 +60,7 @@ const char *process_build_guardian_config(struct handler *h);
 
 /* Get the newest StopTimeout, which may have been set while the resource ran. */
 uint32_t process_stop_timeout_ms(const struct handler *h);
+void process_stop_timers(struct handler *h);
 void process_on_stop_report_timer(uv_timer_t *timer);
 /* Get a hint that starts with "; " if the PID namespace may have made `command` fail; else "". */
 const char *process_namespace_hint(const struct handler *h, const char *command, struct arena *a);
