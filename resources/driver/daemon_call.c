@@ -8,9 +8,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "net/message.h"
+#include "resources/driver/driver.h"
 
 enum { POLL_MS = 20, PIECE_BYTES = 65536, ANSWER_BYTES_MAX = 64 << 20 };
 
@@ -23,7 +23,7 @@ struct exchange {
 /* After a socket call has failed: wait briefly, and return whether to repeat the call. */
 static bool wait_to_retry(const struct exchange *x, short events)
 {
-    if ((errno != EAGAIN && errno != EINTR) || clock_boot_ms() >= x->end_ms ||
+    if ((errno != EAGAIN && errno != EINTR) || driver_clock_ms() >= x->end_ms ||
         (x->request->gives_up != NULL && x->request->gives_up()))
         return false;
     poll(&(struct pollfd){.fd = x->fd, .events = events}, events != 0, POLL_MS);
@@ -95,7 +95,7 @@ struct daemon_answer daemon_call(const struct daemon_request *r, struct arena *a
     const struct exchange x = {
         .request = r,
         .fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
-        .end_ms = clock_boot_ms() + r->limit_ms,
+        .end_ms = driver_clock_ms() + r->limit_ms,
     };
     struct daemon_answer answer = {RPC_S_CALL_FAILED, "holdfastd does not answer", NULL};
     const struct value *frame;

@@ -7,8 +7,10 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <time.h>
 
@@ -16,6 +18,7 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/memory.h"
+#include "base/os/limit_clock.h"
 #include "net/msgpack.h"
 #include "resources/driver/private.h"
 #include "resources/driver/program.h"
@@ -38,8 +41,8 @@ static bool answer_is_for_log;
 static bool answer_deviates; /* The call succeeded, but not as requested: driver_deviate(). */
 static struct pollfd watched[1 + WATCHED_MAX]; /* [0]: socket to the monitor process. */
 static unsigned watched_count = 1;
-static uint64_t wake_ms; /* When to call the driver's wake(); 0: never. */
-static bool serving;     /* False in clean_up(), where no monitor process listens. */
+static uint64_t wake_ms;     /* When to call the driver's wake(); 0: never. */
+static _Atomic bool serving; /* False in clean_up(), where no monitor process listens. */
 static bool in_maintenance, wakes_for_maintenance, has_client_lock;
 static uint64_t client_lock_ended_ms;
 static struct driver_message notices[DRIVER_TOPICS]; /* Last notice of each topic; zeroed: none. */
@@ -323,6 +326,66 @@ static void send_call_outcome(struct driver *d, enum driver_news news, enum driv
     answer_is_for_log = answer_deviates = false;
     d->copy.lists = NULL;
     arena_release(&d->call);
+}
+
+/* --------------------------------------------------------------- time limits */
+
+static _Atomic uint64_t clock_position; /* As in struct driver_call. */
+
+uint64_t driver_clock_ms(void)
+{
+    static _Atomic uint64_t excused_ms, latest_ms;
+    uint64_t boot_ms = clock_boot_ms();
+    struct limit_clock_offset offset;
+
+    if (clock_position != 0 && holds_lease_expiry_ms(GUARDIAN_DRIVER_HOLDS) == 0) {
+        holds_read_clock(GUARDIAN_DRIVER_HOLDS, clock_position, &offset);
+        excused_ms = limit_clock_excused_ms(&offset, boot_ms);
+    }
+    uint64_t now_ms = boot_ms - excused_ms, before_ms = latest_ms;
+    while (now_ms > before_ms && !atomic_compare_exchange_weak(&latest_ms, &before_ms, now_ms))
+        continue;
+    return now_ms > before_ms ? now_ms : before_ms;
+}
+
+bool driver_wait_readable(int fd, uint32_t limit_ms)
+{
+    struct pollfd readable = {.fd = fd, .events = POLLIN};
+    bool is_pause = limit_ms < LIMIT_CLOCK_STEP_MS;
+    uint64_t now_ms = is_pause ? 0 : driver_clock_ms(), end_ms = now_ms + limit_ms;
+
+    while (poll(&readable, 1, (int)MIN(end_ms - now_ms, INT32_MAX)) != 1)
+        if (is_pause || (now_ms = driver_clock_ms()) >= end_ms)
+            return false;
+    return true;
+}
+
+/* Unlike send_to_monitor(), this touches no state of the main thread. */
+static void send_from_any_thread(enum driver_news news, uint32_t value, uint32_t code)
+{
+    const struct driver_message m = {.news = news, .value = value, .code = code};
+
+    while (serving && send(GUARDIAN_DRIVER_LINK, &m, sizeof m, MSG_NOSIGNAL) < 0 && errno == EINTR)
+        continue;
+}
+
+void driver_report_helper(enum driver_helper helper, pid_t pid)
+{
+    static _Atomic pid_t reported[DRIVER_HELPERS]; /* The pid plus 1; 0: no report yet. */
+
+    if (serving && atomic_exchange(&reported[helper], pid + 1) != pid + 1)
+        send_from_any_thread(DRIVER_HELPER, (uint32_t)pid, helper);
+}
+
+void driver_keep_clock_sampling(uint32_t ms)
+{
+    static _Atomic uint64_t sent_ms;
+    uint64_t now_ms = clock_boot_ms();
+
+    if (now_ms - sent_ms < ms / 2)
+        return;
+    sent_ms = now_ms;
+    send_from_any_thread(DRIVER_TIMING, ms + ms / 2, 0);
 }
 
 /* -------------------------------------------------------------------- waking */
@@ -746,6 +809,7 @@ static int serve_calls(struct driver *d, const struct driver_ops *ops)
             if (recv(GUARDIAN_DRIVER_LINK, &call, sizeof call, 0) <= 0)
                 return 0; /* The monitor process has exited; the guardian kills everything. */
             store_modes(&call);
+            clock_position = call.clock;
             if (call.verb == DRIVER_WITHDRAW || call.verb == DRIVER_MAINTENANCE)
                 continue;
             answer.number = call.number;

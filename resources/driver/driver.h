@@ -11,7 +11,8 @@
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
  *    is a driver that is busy when the resource is to go offline. What it manages keeps running.
- * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_progress().
+ * 3. Announce a wait of more than DRIVER_SILENCE_MS with driver_progress(), and time it with
+ *    driver_clock_ms().
  *
  * After lease expiry offline() has the TerminateBudget; with a HOLD_UNDO only three
  * quarters of it, so that clean_up() has time, too. A stop that keeps to
@@ -184,6 +185,20 @@ void driver_append_answer(const char *format, ...) __attribute__((format(printf,
  * in a loop that may never finish. */
 void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Read the clock for time limits, which leaves out the time in which the resource has waited for a
+ * CPU (resources/handler/resource_clock.h). driver_progress() counts by it, too. It never goes
+ * back, and never runs faster than clock_boot_ms(), with which it must not be compared. It runs in
+ * real time once the lease has expired, with an older monitor, and outside `serve`. Any thread. */
+uint64_t driver_clock_ms(void);
+/* Wait up to `limit_ms` of that clock for `fd` to become readable; return whether it is. A wait
+ * shorter than the clock's step counts real time, so that a caller that polls keeps its pace. */
+bool driver_wait_readable(int fd, uint32_t limit_ms);
+/* Have that clock watch a further process and its descendants; 0: none. It watches the driver, what
+ * the driver has started, and the reported pid anyway. Repeats cost nothing. Any thread. */
+void driver_report_helper(enum driver_helper helper, pid_t pid);
+/* The clock watches only during calls. Have it watch for the next `ms`, too, while the driver
+ * suspects a hang. Repeats with the same `ms` are cheap. Any thread. */
+void driver_keep_clock_sampling(uint32_t ms);
 void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
 /* Report that something within the resource has failed, or has recovered. */
 void driver_report_embedded_failure(bool failed, const char *text);

@@ -10,11 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/os/pidfd.h"
+#include "resources/driver/driver.h"
 #include "resources/holds/process.h"
 
 enum { TERM_MS = 2000, KILL_MS = 5000, REAP_MS = 300, REAP_STEP_MS = 10 };
@@ -150,6 +152,16 @@ static pid_t lock_holder_pid(int fd)
     return lock.l_pid > 0 ? lock.l_pid : 0;
 }
 
+pid_t qemu_pid(const char *uri, const char *name)
+{
+    int file = open_pid_file(uri, name);
+    pid_t pid = lock_holder_pid(file);
+
+    if (file >= 0)
+        close(file);
+    return MAX(pid, 0);
+}
+
 enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret)
 {
     int file = open_pid_file(uri, name);
@@ -169,9 +181,7 @@ enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret)
 
 bool qemu_has_exited(const struct qemu *q, uint32_t limit_ms)
 {
-    struct pollfd process = {.fd = q->fd, .events = POLLIN};
-
-    return q->fd < 0 || poll(&process, 1, limit_ms < INT_MAX ? (int)limit_ms : INT_MAX) == 1;
+    return q->fd < 0 || driver_wait_readable(q->fd, limit_ms);
 }
 
 static bool thread_is_exiting(pid_t pid, const char *thread)

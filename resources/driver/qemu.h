@@ -41,6 +41,8 @@ const char *qemu_runtime_file_path(const char *uri, const char *name, const char
  * PID namespace counts, and only while it runs. The number inside the file may be old or of
  * another namespace, and any user can start a process with a guest's command line. */
 enum qemu_found qemu_find(const char *uri, const char *name, struct qemu *ret);
+/* Get only the id of that process; 0 if there is none, or it is hidden. */
+pid_t qemu_pid(const char *uri, const char *name);
 /* Open the QEMU process that a cleanup record names. False, with `ret` not open, if it exited. */
 bool qemu_open(const struct hold *hold, struct qemu *ret);
 void qemu_close(struct qemu *q);

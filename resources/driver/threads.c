@@ -3,7 +3,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "resources/driver/driver.h"
 
 void thread_start(void *(*run)(void *), void *argument)
@@ -20,7 +19,7 @@ void thread_start(void *(*run)(void *), void *argument)
 
 bool thread_wait(pthread_cond_t *cond, pthread_mutex_t *mutex, uint64_t until_ms)
 {
-    uint64_t now_ms = clock_boot_ms(), ns;
+    uint64_t now_ms = driver_clock_ms(), ns;
     struct timespec until;
 
     if (now_ms >= until_ms)

@@ -47,7 +47,7 @@ static enum driver_outcome watch_container(struct driver *d, uint64_t since_ms)
 static enum driver_outcome wait_until_healthy(struct driver *d)
 {
     uint32_t limit_ms = driver_number(d, "StartTimeout");
-    uint64_t end_ms = clock_boot_ms() + limit_ms;
+    uint64_t end_ms = driver_clock_ms() + limit_ms;
     const char *text;
 
     driver_progress(limit_ms, "the container's health check to succeed");
@@ -63,7 +63,7 @@ static enum driver_outcome wait_until_healthy(struct driver *d)
                 DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR,
                 "WaitUntilHealthy is set, but the image has no health check; give "
                 "one as Healthcheck in Options");
-        if (clock_boot_ms() >= end_ms)
+        if (driver_clock_ms() >= end_ms)
             return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT,
                                "the container is not healthy within StartTimeout%s%s",
                                text[0] != '\0' ? ": " : "", text);

@@ -1,14 +1,14 @@
 #include "resources/types/container/engine.h"
 
 #include <curl/curl.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/daemon_call.h"
 
-enum { ANSWER_BYTES_MAX = 16 << 20, PREFIX_BYTES = 24 };
+enum { ANSWER_BYTES_MAX = 16 << 20, PREFIX_BYTES = 24, WAIT_MS_MAX = 60000 };
 
 /* API version prefixes for URL paths, such as "/v1.41"; "" if the engine has reported none. */
 static struct versions {
@@ -19,6 +19,7 @@ static struct versions {
 struct transfer {
     const struct engine_request *request;
     CURL *curl;
+    int socket; /* -1: there is none yet. */
     struct bytes arrived;
 };
 
@@ -57,6 +58,62 @@ static size_t on_response_header(char *data, size_t size, size_t count, void *ar
     return size * count;
 }
 
+static int on_socket_created(void *argument, curl_socket_t socket, curlsocktype purpose)
+{
+    struct transfer *t = argument;
+
+    (void)purpose;
+    t->socket = socket;
+    setsockopt(socket, SOL_SOCKET, SO_PASSCRED, &(int){1}, sizeof(int));
+    return CURL_SOCKOPT_OK;
+}
+
+/* Report the process that has written an unread answer. SO_PEERCRED would name systemd, if that has
+ * opened the engine's socket. */
+static void report_engine(int socket)
+{
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof(struct ucred))];
+    } control;
+    char byte;
+    struct msghdr m = {.msg_iov = &(struct iovec){&byte, 1},
+                       .msg_iovlen = 1,
+                       .msg_control = &control,
+                       .msg_controllen = sizeof control};
+    struct ucred sender;
+
+    if (recvmsg(socket, &m, MSG_PEEK | MSG_DONTWAIT) != 1 ||
+        m.msg_controllen < CMSG_LEN(sizeof sender) || control.header.cmsg_type != SCM_CREDENTIALS)
+        return;
+    memcpy(&sender, control.bytes + CMSG_LEN(0), sizeof sender);
+    driver_report_helper(HELPER_MANAGER, sender.pid);
+}
+
+/* Like curl_easy_perform(), whose timeout would count real time. */
+static CURLcode perform_within_limit(struct transfer *t)
+{
+    uint32_t limit_ms = t->request->limit_ms;
+    uint64_t now_ms, end_ms = limit_ms != 0 ? driver_clock_ms() + limit_ms : UINT64_MAX;
+    CURLM *multi = curl_multi_init();
+    int running = 0, unread;
+
+    curl_multi_add_handle(multi, t->curl);
+    while (curl_multi_perform(multi, &running) == CURLM_OK && running > 0 &&
+           (now_ms = driver_clock_ms()) < end_ms) {
+        curl_multi_poll(multi, NULL, 0, (int)MIN(end_ms - now_ms, WAIT_MS_MAX), NULL);
+        report_engine(t->socket);
+    }
+    const CURLMsg *end = curl_multi_info_read(multi, &unread);
+    CURLcode rc = running > 0 ? CURLE_OPERATION_TIMEDOUT : CURLE_FAILED_INIT;
+
+    if (end != NULL)
+        rc = end->data.result;
+    curl_multi_remove_handle(multi, t->curl);
+    curl_multi_cleanup(multi);
+    return rc;
+}
+
 static CURLcode perform_request(struct driver *d, struct transfer *t)
 {
     const struct engine_request *r = t->request;
@@ -76,14 +133,14 @@ static CURLcode perform_request(struct driver *d, struct transfer *t)
     if (strcmp(r->method, "POST") == 0)
         curl_easy_setopt(t->curl, CURLOPT_POSTFIELDS, body != NULL ? body : "");
     curl_easy_setopt(t->curl, CURLOPT_HTTPHEADER, headers);
-    curl_easy_setopt(t->curl, CURLOPT_TIMEOUT_MS,
-                     (long)(r->limit_ms < INT32_MAX ? r->limit_ms : INT32_MAX));
+    curl_easy_setopt(t->curl, CURLOPT_SOCKOPTFUNCTION, on_socket_created);
+    curl_easy_setopt(t->curl, CURLOPT_SOCKOPTDATA, t);
     curl_easy_setopt(t->curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(t->curl, CURLOPT_WRITEFUNCTION, on_response_data);
     curl_easy_setopt(t->curl, CURLOPT_WRITEDATA, t);
     curl_easy_setopt(t->curl, CURLOPT_HEADERFUNCTION, on_response_header);
     curl_easy_setopt(t->curl, CURLOPT_HEADERDATA, &d->call);
-    rc = curl_easy_perform(t->curl);
+    rc = perform_within_limit(t);
     curl_slist_free_all(headers);
     free(body);
     return rc;
@@ -110,7 +167,7 @@ static const char *describe_failure(struct driver *d, const struct engine_answer
 static struct engine_answer send_request(struct driver *d, const struct engine_request *r)
 {
     static json_t *last_body;
-    struct transfer t = {.request = r, .curl = curl_easy_init()};
+    struct transfer t = {.request = r, .curl = curl_easy_init(), .socket = -1};
     CURLcode rc = t.curl != NULL ? perform_request(d, &t) : CURLE_FAILED_INIT;
     struct engine_answer a = {.timed_out = rc == CURLE_OPERATION_TIMEDOUT};
 
@@ -129,7 +186,7 @@ static struct engine_answer send_request(struct driver *d, const struct engine_r
 struct engine_answer engine_call_api(struct driver *d, const struct engine_request *r)
 {
     const struct engine_request ping = {.method = "GET", .path = "/_ping", .limit_ms = r->limit_ms};
-    uint64_t begin_ms = clock_boot_ms();
+    uint64_t begin_ms = driver_clock_ms();
     struct engine_request rest = *r;
     struct engine_answer a;
 
@@ -140,7 +197,7 @@ struct engine_answer engine_call_api(struct driver *d, const struct engine_reque
     if ((a = send_request(d, &ping)).status == 0)
         return a;
     versions.known = a.ok;
-    uint64_t used_ms = clock_boot_ms() - begin_ms;
+    uint64_t used_ms = driver_clock_ms() - begin_ms;
     if (r->limit_ms != 0)
         rest.limit_ms = used_ms < r->limit_ms ? r->limit_ms - (uint32_t)used_ms : 1;
     return send_request(d, &rest);

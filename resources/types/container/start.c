@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <poll.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/driver/standby_question.h"
 #include "resources/types/container/container_holds.h"
@@ -151,11 +150,11 @@ static enum driver_outcome take_over_container(struct driver *d, const char *id)
 static struct engine_answer remove_old_container(struct driver *d, const char *id)
 {
     uint32_t limit_ms = driver_number(d, "StartTimeout");
-    uint64_t end_ms = clock_boot_ms() + limit_ms;
+    uint64_t end_ms = driver_clock_ms() + limit_ms;
     struct engine_answer a =
         call_engine(d, "remove the previous container", "DELETE", api_path(d, id, REMOVAL), NULL);
 
-    while (a.status == HTTP_CONFLICT && clock_boot_ms() < end_ms) {
+    while (a.status == HTTP_CONFLICT && driver_clock_ms() < end_ms) {
         poll(NULL, 0, REMOVE_AGAIN_MS);
         a = engine_call_container(d, "DELETE", id, REMOVAL, ENGINE_BRIEF_MS);
     }

@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/holds/process.h"
 #include "resources/schema/quote.h"
@@ -16,17 +15,15 @@ enum { ASK_AGAIN_MS = 20, SIGNAL_BASE = 128, SIGNAL_MAX = 64 };
 
 bool container_exits_within(const struct driver *d, uint32_t wait_ms)
 {
-    struct pollfd process = {.events = POLLIN};
     struct hold hold;
-    bool exited;
 
     if (!holds_find(d->holds, HOLD_PROCESS, &hold))
         return true;
-    process.fd = hold_process_open(&hold);
-    if (process.fd < 0)
+    int fd = hold_process_open(&hold);
+    if (fd < 0)
         return errno == ESRCH;
-    exited = poll(&process, 1, wait_ms < INT32_MAX ? (int)wait_ms : INT32_MAX) == 1;
-    close(process.fd);
+    bool exited = driver_wait_readable(fd, wait_ms);
+    close(fd);
     return exited;
 }
 
@@ -111,10 +108,10 @@ static bool response_shows_exit(const struct engine_answer *a)
 /* Inspect an exited container. The engine learns of the exit a moment later than the kernel. */
 static struct engine_answer inspect_exited_container(struct driver *d, const char *id)
 {
-    for (uint64_t end_ms = clock_boot_ms() + ENGINE_BRIEF_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
+    for (uint64_t end_ms = driver_clock_ms() + ENGINE_BRIEF_MS;; poll(NULL, 0, ASK_AGAIN_MS)) {
         struct engine_answer a = engine_call_container(d, "GET", id, "/json", ENGINE_BRIEF_MS);
 
-        if (!a.ok || response_shows_exit(&a) || clock_boot_ms() >= end_ms)
+        if (!a.ok || response_shows_exit(&a) || driver_clock_ms() >= end_ms)
             return a;
     }
 }

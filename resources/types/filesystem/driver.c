@@ -18,7 +18,6 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/disk/block.h"
 #include "resources/driver/claim.h"
@@ -219,10 +218,10 @@ static enum driver_outcome write_mount_cleanup_record(struct driver *d, const st
 
 static bool wait_until_device_free(uint32_t ms)
 {
-    uint64_t end_ms = clock_boot_ms() + ms;
+    uint64_t end_ms = driver_clock_ms() + ms;
 
     for (int pause_ms = PAUSE_MS; hold_mount_device_is_busy(&hold); sleep_with_backoff(&pause_ms))
-        if (clock_boot_ms() >= end_ms)
+        if (driver_clock_ms() >= end_ms)
             return false;
     return true;
 }

@@ -3,7 +3,6 @@
 #include <poll.h>
 #include <signal.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/holds/mount.h"
 #include "resources/types/filesystem/mounting.h"
@@ -27,7 +26,7 @@ static enum driver_outcome fail_as_busy(struct driver *d, const struct hold *hol
 enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uint32_t grace_ms)
 {
     struct mount_users users = hold_mount_signal_users(hold, SIGTERM);
-    uint64_t end_ms = clock_boot_ms() + grace_ms;
+    uint64_t end_ms = driver_clock_ms() + grace_ms;
     int pause_ms = PAUSE_MS;
 
     if (users.count > 0) {
@@ -35,7 +34,7 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
         driver_log("sent SIGTERM to the processes that use %s (%zu in all, such as PID %d)",
                    hold->path, users.count, (int)users.one);
     }
-    while (users.count > 0 && clock_boot_ms() < end_ms) {
+    while (users.count > 0 && driver_clock_ms() < end_ms) {
         sleep_with_backoff(&pause_ms);
         users = hold_mount_signal_users(hold, 0);
     }
@@ -43,9 +42,9 @@ enum driver_outcome release_mount(struct driver *d, const struct hold *hold, uin
     if (users.count > 0)
         users = hold_mount_signal_users(hold, SIGKILL);
     hold_mount_flush(hold);
-    end_ms = clock_boot_ms() + RELEASE_WAIT_MS;
+    end_ms = driver_clock_ms() + RELEASE_WAIT_MS;
     for (pause_ms = PAUSE_MS; users.count > 0 || !hold_mount_unmount(hold);) {
-        if (clock_boot_ms() >= end_ms) {
+        if (driver_clock_ms() >= end_ms) {
             hold_mount_flush(hold); /* The guardian shuts the file system down next. */
             return fail_as_busy(d, hold, &users);
         }

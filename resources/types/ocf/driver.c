@@ -13,7 +13,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/os/tree.h"
 #include "base/text.h"
@@ -184,7 +183,7 @@ static struct action_result probe_role(uint32_t limit_ms)
 
 static uint32_t ms_until(uint64_t end_ms)
 {
-    uint64_t now_ms = clock_boot_ms();
+    uint64_t now_ms = driver_clock_ms();
 
     return end_ms > now_ms ? (uint32_t)(end_ms - now_ms) : 1;
 }
@@ -219,7 +218,7 @@ static void demote_clone_instance(uint32_t limit_ms, uint32_t stop_limit_ms)
     resource.expects_demote = false;
     if (holds_lease_expiry_ms(d->holds) != 0)
         limit_ms = MIN(limit_ms, driver_cap_stop_timeout_ms(d, stop_limit_ms) / 2);
-    retry_demote_until(clock_boot_ms() + limit_ms);
+    retry_demote_until(driver_clock_ms() + limit_ms);
 }
 
 /* Demote before a stop with timeout `limit_ms`, and return the time left for the stop. With the
@@ -232,10 +231,10 @@ static uint32_t demote_for_stop(uint32_t limit_ms)
         return limit_ms;
     }
     uint32_t half_ms = driver_cap_stop_timeout_ms(resource.d, limit_ms) / 2;
-    uint64_t begin_ms = clock_boot_ms(), taken_ms;
+    uint64_t begin_ms = driver_clock_ms(), taken_ms;
 
     retry_demote_until(begin_ms + half_ms);
-    taken_ms = clock_boot_ms() - begin_ms;
+    taken_ms = driver_clock_ms() - begin_ms;
     return limit_ms - (uint32_t)MIN(taken_ms, half_ms);
 }
 
@@ -310,8 +309,8 @@ static enum driver_outcome ocf_offline(struct driver *d)
  * if that fails; the guardian process must then kill what the agent has started. */
 static bool recover_primary(void)
 {
-    uint64_t end_ms =
-        clock_boot_ms() + driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout"));
+    uint64_t end_ms = driver_clock_ms() +
+                      driver_cleanup_stop_ms(resource.d, get_numeric_property("DemoteTimeout"));
     struct action_result found = probe_role(stop_timeout_ms());
 
     /* Count a killed primary as demoted only if the probe agrees: the kill may have missed a hung
@@ -339,7 +338,7 @@ static bool recover_primary(void)
  * resource still uses this one. Retry the stop soon: the group's TerminateBudget is running out. */
 static void ocf_clean_up(struct driver *d)
 {
-    uint64_t end_ms = clock_boot_ms();
+    uint64_t end_ms = driver_clock_ms();
     bool promoted, recovers = d->copy.instance != NULL && holds_lease_expiry_ms(d->holds) == 0;
 
     if (!holds_find(d->holds, HOLD_UNDO, NULL))
@@ -376,7 +375,7 @@ static void ocf_clean_up(struct driver *d)
         arena_release(&d->call);
         if (pause_ms > AGAIN_MS_MAX)
             pause_ms = AGAIN_MS_MAX;
-        if (clock_boot_ms() + (uint64_t)pause_ms >= end_ms)
+        if (driver_clock_ms() + (uint64_t)pause_ms >= end_ms)
             return;
         poll(NULL, 0, pause_ms);
     }

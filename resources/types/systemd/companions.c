@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
@@ -78,7 +77,7 @@ enum driver_outcome companions_wait_until_startable(struct companions *c, struct
             return DRIVER_DONE;
         if (blocker == NULL || (blocker->verdict == PULLED_LATER && blocker->unit.job != 0))
             jobs_extend_start_deadline(d, m, blocker != NULL ? blocker->unit.id : s->id);
-        bool is_late = clock_boot_ms() + (uint64_t)wait_ms * 2 >= m->deadline_ms;
+        bool is_late = driver_clock_ms() + (uint64_t)wait_ms * 2 >= m->deadline_ms;
         if (blocker != NULL && (is_late || blocker->verdict != PULLED_LATER))
             return refuse_for_required_unit(s, blocker);
         if (is_late)

@@ -87,6 +87,10 @@ static int read_unit(struct driver *d, struct service *ret)
     manager.changed = false;
     rc = service_read(&manager, manager.unit[0] != '\0' ? manager.unit : unit_name(d), &d->call,
                       ret);
+    if (rc == 0) {
+        driver_report_helper(HELPER_WORKER, (pid_t)ret->main_pid);
+        driver_report_helper(HELPER_COMMAND, (pid_t)ret->control_pid);
+    }
     if (rc == 0 && manager.unit[0] == '\0') {
         snprintf(manager.unit, sizeof manager.unit, "%s", ret->id);
         manager.changed = true; /* Poll again: D-Bus signals were ignored until now. */
@@ -568,7 +572,7 @@ static void extend_stop_deadline(const struct service *s, uint64_t began_ms)
     uint64_t own_ms = s->timeout_stop_us / 1000;
     uint64_t end_ms = began_ms + (own_ms < UNIT_STOP_MS_MAX ? own_ms : UNIT_STOP_MS_MAX);
 
-    if (manager.deadline_ms >= end_ms || clock_boot_ms() + EXTEND_AHEAD_MS < manager.deadline_ms)
+    if (manager.deadline_ms >= end_ms || driver_clock_ms() + EXTEND_AHEAD_MS < manager.deadline_ms)
         return;
     driver_progress(2 * EXTEND_AHEAD_MS, "systemd to stop %s, within its TimeoutStopSec", s->id);
     manager_set_timeout(&manager, 2 * EXTEND_AHEAD_MS);
@@ -579,6 +583,7 @@ static void extend_stop_deadline(const struct service *s, uint64_t began_ms)
 static int stop_unit(struct driver *d, bool patient, struct service *s)
 {
     int rc = read_unit(d, s);
+    uint64_t began_ms = driver_clock_ms();
 
     seen.stop_ms = clock_boot_ms();
     /* Read again: a restart may have slipped through before starts were blocked. */
@@ -596,7 +601,7 @@ static int stop_unit(struct driver *d, bool patient, struct service *s)
         if (service_is_up(s) && holdfast_is_stopping(&manager, &d->call))
             rc = manager_invoke(&manager, "StopUnit", "ss", manager.unit, "ignore-dependencies");
         if (patient)
-            extend_stop_deadline(s, seen.stop_ms);
+            extend_stop_deadline(s, began_ms);
         if (!manager_wait_for_unit_change(&manager, POLL_MS)) {
             snprintf(manager.error, sizeof manager.error,
                      "the unit is still %s (%s) after StopTimeout", s->active_state, s->sub_state);

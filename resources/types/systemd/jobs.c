@@ -3,7 +3,6 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 
 enum { PROGRESS_MS = 500, SLOW_RESTART_MS = 10000 };
@@ -12,7 +11,7 @@ enum { TOPIC_RESTART = DRIVER_TOPICS - 1 };
 void jobs_extend_start_deadline(struct driver *d, struct manager *m, const char *unit)
 {
     static uint64_t due_ms;
-    uint64_t now_ms = clock_boot_ms();
+    uint64_t now_ms = driver_clock_ms();
 
     if (now_ms < due_ms || now_ms >= m->deadline_ms)
         return;

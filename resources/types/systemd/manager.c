@@ -6,19 +6,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "resources/driver/driver.h"
 
 enum { RECONNECT_MS = 50 };
 
 void manager_set_timeout(struct manager *m, uint32_t ms)
 {
-    m->deadline_ms = clock_boot_ms() + ms;
+    m->deadline_ms = driver_clock_ms() + ms;
 }
 
 static uint64_t time_left_us(const struct manager *m)
 {
-    uint64_t now_ms = clock_boot_ms();
+    uint64_t now_ms = driver_clock_ms();
 
     return m->deadline_ms > now_ms ? (m->deadline_ms - now_ms) * 1000 : 0;
 }
@@ -86,11 +85,12 @@ static void begin_connecting(struct manager *m)
         m->bus = sd_bus_close_unref(m->bus);
         return;
     }
+    driver_report_helper(HELPER_MANAGER, 1);
     m->socket = sd_bus_get_fd(m->bus);
     driver_watch_fd(m->socket);
 }
 
-/* Wait for the handshake here: sd_bus_call() would wait for it without regard to its timeout. */
+/* Wait for the handshake here, so that a connection that fails is made again. */
 static bool connect_before_deadline(struct manager *m)
 {
     while (time_left_us(m) > 0) {
@@ -107,6 +107,37 @@ static bool connect_before_deadline(struct manager *m)
     return false;
 }
 
+static int on_reply(sd_bus_message *reply, void *ret, sd_bus_error *unused)
+{
+    (void)unused;
+    *(sd_bus_message **)ret = sd_bus_message_ref(reply);
+    return 1;
+}
+
+/* Like sd_bus_call(), whose timeout would count real time. Handles signals meanwhile. */
+static int call_before_deadline(struct manager *m, sd_bus_message *call, sd_bus_error *error,
+                                sd_bus_message **ret_reply)
+{
+    sd_bus_message *reply = NULL;
+    sd_bus_slot *slot = NULL;
+    int rc = sd_bus_call_async(m->bus, &slot, call, on_reply, &reply, UINT64_MAX);
+
+    for (uint64_t left_us; rc >= 0 && reply == NULL && m->bus != NULL; manager_dispatch(m)) {
+        if ((left_us = time_left_us(m)) == 0)
+            rc = -ETIMEDOUT;
+        else
+            sd_bus_wait(m->bus, left_us);
+    }
+    sd_bus_slot_unref(slot);
+    if (reply == NULL)
+        return rc < 0 ? rc : -ECONNRESET;
+    rc = sd_bus_error_copy(error, sd_bus_message_get_error(reply));
+    if (rc == 0 && ret_reply != NULL)
+        *ret_reply = sd_bus_message_ref(reply);
+    sd_bus_message_unref(reply);
+    return rc;
+}
+
 int manager_call(struct manager *m, const char *path, const char *interface, const char *method,
                  sd_bus_message **ret_reply, const char *types, ...)
 {
@@ -120,13 +151,12 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
         if (rc >= 0)
             rc = sd_bus_message_appendv(call, types, arguments);
         va_end(arguments);
-        if (rc >= 0) /* A timeout of 0 would mean the library's default. */
-            rc = sd_bus_call(m->bus, call, time_left_us(m) + 1, &error, ret_reply);
+        if (rc >= 0)
+            rc = call_before_deadline(m, call, &error, ret_reply);
         snprintf(m->error, sizeof m->error, "%s",
                  error.message != NULL ? error.message : strerror(rc < 0 ? -rc : 0));
         sd_bus_error_free(&error);
         sd_bus_message_unref(call);
-        manager_dispatch(m); /* Signals queued during the call do not make the socket readable. */
         if (rc >= 0)
             return 0;
         if (m->bus != NULL && rc != -ETIMEDOUT)
@@ -138,11 +168,11 @@ int manager_call(struct manager *m, const char *path, const char *interface, con
 
 bool manager_wait_for_unit_change(struct manager *m, uint32_t ms)
 {
-    uint64_t until_ms = clock_boot_ms() + ms, now_ms;
+    uint64_t until_ms = driver_clock_ms() + ms, now_ms;
 
     if (until_ms > m->deadline_ms)
         until_ms = m->deadline_ms;
-    while (!m->changed && m->bus != NULL && (now_ms = clock_boot_ms()) < until_ms) {
+    while (!m->changed && m->bus != NULL && (now_ms = driver_clock_ms()) < until_ms) {
         sd_bus_wait(m->bus, (until_ms - now_ms) * 1000);
         manager_dispatch(m);
     }

@@ -16,7 +16,7 @@
 struct manager {
     sd_bus *bus; /* NULL: not connected. */
     int socket;
-    uint64_t deadline_ms; /* Deadline for all calls to systemd, by clock_boot_ms(). */
+    uint64_t deadline_ms; /* Deadline for all calls to systemd, by driver_clock_ms(). */
     char unit[256];       /* The unit whose D-Bus signals matter; set by the caller. */
     bool changed;         /* The unit may have changed; reset by the caller. */
     bool scope_changed;   /* A scope unit may have started; sets `changed`. Reset by the caller. */

@@ -670,7 +670,7 @@ static enum driver_outcome timer_could_start(struct driver *d)
 /* Record the end of a job that a former owner left unfinished; adopt a job that runs here now. */
 static bool take_over_run_record(struct driver *d)
 {
-    for (struct run_record r; clock_boot_ms() < manager.deadline_ms; poll(NULL, 0, RETRY_MS)) {
+    for (struct run_record r; driver_clock_ms() < manager.deadline_ms; poll(NULL, 0, RETRY_MS)) {
         if (!run_record_read(d, &stored))
             continue;
         bool differs = compute_idle_run_record(d, &r);

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "base/array.h"
-#include "base/clock.h"
 #include "base/file.h"
 
 /* Find the line of a file that begins with `prefix`, and get its rest; NULL if there is none. */
@@ -151,15 +150,15 @@ bool unit_cgroup_is_empty(struct driver *d)
 void unit_cgroup_end_stop_commands(struct driver *d, struct manager *m, uint32_t wait_ms)
 {
     enum { POLL_MS = 10, KILL_MS = 300 };
-    uint64_t kill_ms = clock_boot_ms() + wait_ms;
+    uint64_t kill_ms = driver_clock_ms() + wait_ms;
     struct service s;
 
     manager_set_timeout(m, wait_ms + KILL_MS);
     /* After lease expiry, the unit's other cleanups need all of the time. */
-    while (holds_lease_expiry_ms(d->holds) == 0 && clock_boot_ms() < m->deadline_ms &&
+    while (holds_lease_expiry_ms(d->holds) == 0 && driver_clock_ms() < m->deadline_ms &&
            service_read(m, m->unit, &d->call, &s) == 0 &&
            strcmp(s.active_state, "deactivating") == 0) {
-        if (clock_boot_ms() >= kill_ms && unit_cgroup_record(d, &s, CGROUP_OF_UNIT))
+        if (driver_clock_ms() >= kill_ms && unit_cgroup_record(d, &s, CGROUP_OF_UNIT))
             holds_run_all_cleanups(d->holds, false);
         poll(NULL, 0, POLL_MS);
     }

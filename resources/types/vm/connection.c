@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/memory.h"
 #include "resources/driver/driver.h"
+#include "resources/driver/qemu.h"
 #include "resources/driver/threads.h"
 
 enum { KEEPALIVE_S = 2, KEEPALIVES_MISSED_MAX = 4, AGAIN_MS = 250, HANG_MS = 2000, POLL_MS = 5000 };
@@ -68,7 +68,7 @@ static void share_connection_until_lost(virConnectPtr connection)
         alive = virConnectIsAlive(connection) == 1;
         pthread_mutex_lock(&lock);
         if (alive && !is_lost)
-            thread_wait(&changed, &lock, clock_boot_ms() + POLL_MS);
+            thread_wait(&changed, &lock, driver_clock_ms() + POLL_MS);
     }
     current = NULL;
     pthread_mutex_unlock(&lock);
@@ -77,15 +77,23 @@ static void share_connection_until_lost(virConnectPtr connection)
     virConnectUnregisterCloseCallback(connection, on_connection_closed);
 }
 
+/* libvirtd locks driver.pid beside the PID files of its guests. */
+static void report_libvirtd(void)
+{
+    driver_report_helper(HELPER_MANAGER, qemu_pid(address, "driver"));
+}
+
 static void *reconnect_thread(void *unused)
 {
     for (bool again = false;; poll(NULL, 0, AGAIN_MS)) {
+        report_libvirtd();
         virConnectPtr connection = virConnectOpen(address);
 
+        report_libvirtd(); /* The connection may have started it. */
         if (connection == NULL) {
             pthread_mutex_lock(&lock);
             snprintf(refusal, sizeof refusal, "%s", virGetLastErrorMessage());
-            refused_ms = clock_boot_ms();
+            refused_ms = driver_clock_ms();
             pthread_mutex_unlock(&lock);
             continue;
         }
@@ -112,7 +120,7 @@ void connection_start(const char *uri, virConnectDomainEventCallback on_event)
 
 virConnectPtr connection_get(uint32_t limit_ms)
 {
-    uint64_t until_ms = clock_boot_ms() + limit_ms;
+    uint64_t until_ms = driver_clock_ms() + limit_ms;
     virConnectPtr connection;
 
     pthread_mutex_lock(&lock);
@@ -177,7 +185,7 @@ virConnectPtr connection_open_remote(const char *uri, uint32_t limit_ms,
                                      char error[CONNECTION_ERROR_BYTES])
 {
     struct opening *o = xcalloc(1, sizeof *o);
-    uint64_t until_ms = clock_boot_ms() + limit_ms;
+    uint64_t until_ms = driver_clock_ms() + limit_ms;
     virConnectPtr connection = NULL;
     bool is_done;
 
@@ -202,7 +210,7 @@ bool connection_get_error(char text[CONNECTION_ERROR_BYTES])
     bool refused;
 
     pthread_mutex_lock(&lock);
-    refused = refused_ms != 0 && clock_boot_ms() - refused_ms < HANG_MS;
+    refused = refused_ms != 0 && driver_clock_ms() - refused_ms < HANG_MS;
     snprintf(text, CONNECTION_ERROR_BYTES, "%s", refused ? refusal : "libvirtd does not answer");
     pthread_mutex_unlock(&lock);
     return refused;

@@ -7,7 +7,6 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "resources/schema/quote.h"
@@ -240,7 +239,7 @@ static void reinstate_persistent_definition(const struct guest *g, const struct 
 static enum transfer_result retry_while_disk_locked(const struct transfer *t,
                                                     char error[CONNECTION_ERROR_BYTES])
 {
-    uint64_t until_ms = clock_boot_ms() + t->limit_ms;
+    uint64_t until_ms = driver_clock_ms() + t->limit_ms;
     enum transfer_result result = transfer_run(t, error);
 
     if (result != TRANSFER_LOCKED || t->kind == TRANSFER_RESTORE)
@@ -250,7 +249,7 @@ static enum transfer_result retry_while_disk_locked(const struct transfer *t,
         TOPIC_STALLED, NOTICE_WARNING,
         "waiting for the lock on a disk of the guest; another process uses the disk, "
         "or the file server still keeps the lock of a dead node");
-    while (result == TRANSFER_LOCKED && clock_boot_ms() + LOCK_RETRY_MS < until_ms) {
+    while (result == TRANSFER_LOCKED && driver_clock_ms() + LOCK_RETRY_MS < until_ms) {
         driver_progress(LOCK_RETRY_MS, "the lock on a disk of the guest");
         poll(NULL, 0, LOCK_RETRY_MS);
         result = transfer_run(t, error);
@@ -294,6 +293,13 @@ static void eject_missing_media(const struct xml *domain)
     }
 }
 
+static void report_starting_qemu(const void *guest)
+{
+    const struct guest *g = guest;
+
+    driver_report_helper(HELPER_WORKER, qemu_pid(g->uri, g->name));
+}
+
 static enum driver_outcome create_guest(const struct launch *l, struct xml *domain,
                                         const char *saved)
 {
@@ -303,7 +309,9 @@ static enum driver_outcome create_guest(const struct launch *l, struct xml *doma
     struct transfer t = {.kind = saved != NULL ? TRANSFER_RESTORE : TRANSFER_CREATE,
                          .connection = g->connection,
                          .text = saved,
-                         .limit_ms = driver_number(g->driver, "TransferTimeout")};
+                         .limit_ms = driver_number(g->driver, "TransferTimeout"),
+                         .on_progress = report_starting_qemu,
+                         .data = g};
     char error[CONNECTION_ERROR_BYTES];
     enum transfer_result result;
 

@@ -54,7 +54,7 @@ static const char *why_give_up_on_job_abort(const void *stop)
 {
     const struct stop *s = stop;
 
-    if (unavoidable_stop_has_waited_enough(s->guest->driver, clock_boot_ms() - s->job_since_ms))
+    if (unavoidable_stop_has_waited_enough(s->guest->driver, driver_clock_ms() - s->job_since_ms))
         return "the resource must stop without further delay";
     return s->next->interruption(s->next->data);
 }
@@ -75,7 +75,7 @@ static bool abort_locking_jobs(struct stop *s, const struct transfer *next, uint
 
     if (job != NULL && (s->job == NULL || strcmp(job, s->job) != 0)) {
         driver_log("%s; aborting that job, because this stop ignores locks", job);
-        s->job_since_ms = clock_boot_ms();
+        s->job_since_ms = driver_clock_ms();
     }
     s->next = next;
     s->job = job != NULL && transfer_run(&t, error) != TRANSFER_DONE ? job : NULL;
@@ -99,7 +99,7 @@ static const char *why_give_up_on_shutdown(const void *guest)
 
 static uint32_t ms_until(uint64_t until_ms, uint32_t most_ms)
 {
-    uint64_t now_ms = clock_boot_ms();
+    uint64_t now_ms = driver_clock_ms();
 
     if (now_ms >= until_ms)
         return 0;
@@ -132,10 +132,10 @@ static bool ask_to_shut_down(struct stop *s, uint64_t until_ms, char error[CONNE
 /* Wait up to `wait_ms` for the guest to stop. False if the TerminateBudget runs out first. */
 static bool wait_for_shutdown(const struct guest *g, uint32_t wait_ms)
 {
-    uint64_t until_ms = clock_boot_ms() + wait_ms;
+    uint64_t until_ms = driver_clock_ms() + wait_ms;
 
     driver_progress(wait_ms, "the guest to shut down");
-    while (!qemu_has_exited(&g->qemu, STEP_MS) && clock_boot_ms() < until_ms)
+    while (!qemu_has_exited(&g->qemu, STEP_MS) && driver_clock_ms() < until_ms)
         if (driver_time_left_ms(g->driver) <= STEP_MS)
             return false;
     return true;
@@ -156,14 +156,14 @@ static enum driver_outcome shut_guest_down(struct stop *s)
 {
     struct guest *g = s->guest;
     uint32_t limit_ms = latest_numeric_property(g, "StopTimeout");
-    uint64_t now_ms = clock_boot_ms(), until_ms = now_ms + limit_ms;
+    uint64_t now_ms = driver_clock_ms(), until_ms = now_ms + limit_ms;
     char error[CONNECTION_ERROR_BYTES];
     bool asked = false, has_time = true;
 
     for (; has_time && now_ms < until_ms && !qemu_has_exited(&g->qemu, 0);
-         now_ms = clock_boot_ms()) {
+         now_ms = driver_clock_ms()) {
         asked |= ask_to_shut_down(s, until_ms, error);
-        now_ms = clock_boot_ms();
+        now_ms = driver_clock_ms();
         if (!asked || now_ms >= until_ms)
             break;
         has_time = wait_for_shutdown(g, ms_until(until_ms, ASK_AGAIN_MS));
@@ -300,6 +300,23 @@ static enum driver_outcome fail_save(struct stop *s, const char *error)
                      "the guest keeps running: fix the cause, or use shut-down or turn-off");
 }
 
+/* Wait for QEMU to exit after a save that libvirtd has not failed. libvirt's keepalive counts real
+ * time, so it also drops the connection to a libvirtd that only waits for a CPU. The save goes on
+ * then: keep waiting for as long as most of the time is excused, up to `until_ms`. */
+static bool await_exit_after_save(const struct guest *g, uint64_t until_ms)
+{
+    for (;;) {
+        uint64_t began_ms = clock_boot_ms();
+
+        if (qemu_has_exited(&g->qemu, EXIT_MS))
+            return true;
+        if ((clock_boot_ms() - began_ms) / 2 < EXIT_MS || driver_clock_ms() >= until_ms ||
+            why_abort_save(g->driver) != NULL)
+            return false;
+        driver_progress(EXIT_MS, "libvirt to save the guest");
+    }
+}
+
 static enum driver_outcome save_guest(struct stop *s)
 {
     struct guest *g = s->guest;
@@ -313,6 +330,7 @@ static enum driver_outcome save_guest(struct stop *s)
     char error[CONNECTION_ERROR_BYTES];
     bool has_begun = prepare_transfer(s, &t, error);
     enum transfer_result result = TRANSFER_FAILED;
+    uint64_t until_ms = driver_clock_ms() + t.limit_ms;
     const char *caveat = NULL;
 
     if (has_begun) {
@@ -324,7 +342,8 @@ static enum driver_outcome save_guest(struct stop *s)
         else
             result = transfer_run(&t, error);
     }
-    if (!qemu_has_exited(&g->qemu, result != TRANSFER_FAILED ? EXIT_MS : 0)) {
+    if (result == TRANSFER_FAILED ? !qemu_has_exited(&g->qemu, 0)
+                                  : !await_exit_after_save(g, until_ms)) {
         if (result == TRANSFER_UNKNOWN)
             absence_expect_late_stop(g);
         return fail_save(s, error);

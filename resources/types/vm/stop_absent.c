@@ -1,7 +1,6 @@
 /* Stops a resource whose guest another program has stopped, or is starting again (absence.h). */
 #include <poll.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/types/vm/absence.h"
 #include "resources/types/vm/given.h"
@@ -32,13 +31,13 @@ static bool other_program_may_start_guest(const struct guest *g)
 static bool await_foreign_start(struct guest *g)
 {
     uint32_t limit_ms = stop_turns_guest_off(g) ? 0 : latest_numeric_property(g, "TransferTimeout");
-    uint64_t since_ms = clock_boot_ms();
+    uint64_t since_ms = driver_clock_ms();
     enum whereabouts found;
 
     driver_progress(limit_ms, "libvirt to finish its start of the guest");
     while ((found = whereabouts_find(g, STEP_MS)) == GUEST_STARTING &&
-           clock_boot_ms() - since_ms < limit_ms &&
-           !unavoidable_stop_has_waited_enough(g->driver, clock_boot_ms() - since_ms))
+           driver_clock_ms() - since_ms < limit_ms &&
+           !unavoidable_stop_has_waited_enough(g->driver, driver_clock_ms() - since_ms))
         poll(NULL, 0, STEP_MS);
     return !qemu_has_exited(&g->qemu, 0) || (found == GUEST_PRESENT && absence_adopt_guest(g));
 }

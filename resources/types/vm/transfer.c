@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/memory.h"
 #include "resources/driver/threads.h"
 #include "resources/schema/quote.h"
@@ -118,7 +117,7 @@ static int wait_for_libvirt_job(struct running *r)
 /* Wait up to `ms`, and return whether the libvirt call still runs and is still waited for. */
 static bool transfer_is_running_after_wait(const struct running *r, uint32_t ms)
 {
-    uint64_t until_ms = clock_boot_ms() + ms;
+    uint64_t until_ms = driver_clock_ms() + ms;
     bool result;
 
     pthread_mutex_lock(&lock);
@@ -275,7 +274,7 @@ static const char *await_transfer(struct running *r, uint64_t until_ms, bool may
         if (r->has_succeeded)
             break;
         const char *why = may_interrupt ? interruption_reason(&r->transfer) : NULL;
-        uint64_t now_ms = clock_boot_ms();
+        uint64_t now_ms = driver_clock_ms();
 
         if (why == NULL && r->other_job != NULL && driver_ignores_locks(r->transfer.driver))
             why = "libvirt is busy";
@@ -285,6 +284,8 @@ static const char *await_transfer(struct running *r, uint64_t until_ms, bool may
             if (r->other_job != NULL)
                 driver_report_notice(TOPIC_STALLED, NOTICE_INFO, "waiting for %s", r->other_job);
             driver_progress(PROGRESS_MS, "libvirt to %s the guest", doing[r->transfer.kind]);
+            if (t->on_progress != NULL)
+                t->on_progress(t->data);
             progress_ms = now_ms + PROGRESS_MS;
         }
         thread_wait(&finished, &lock, now_ms + step_ms < until_ms ? now_ms + step_ms : until_ms);
@@ -306,7 +307,7 @@ static bool transfer_must_be_aborted(const struct running *r)
 enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTION_ERROR_BYTES])
 {
     struct running *r = pending_transfer_new(t);
-    uint64_t until_ms = clock_boot_ms() + t->limit_ms;
+    uint64_t until_ms = driver_clock_ms() + t->limit_ms;
     enum transfer_result result = TRANSFER_UNKNOWN;
     const char *why;
 
@@ -318,7 +319,7 @@ enum transfer_result transfer_run(const struct transfer *t, char error[CONNECTIO
     }
     why = await_transfer(r, until_ms, true);
     if (why != NULL && transfer_must_be_aborted(r)) {
-        uint64_t abort_ms = clock_boot_ms() + ABORT_MS;
+        uint64_t abort_ms = driver_clock_ms() + ABORT_MS;
 
         r->users++;
         thread_start(abort_thread, r);

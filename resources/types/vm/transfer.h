@@ -32,6 +32,7 @@ struct transfer {
     /* Optional callback, called very often. Returns whether the transfer has succeeded, although
      * libvirt's call has not returned yet. */
     bool (*has_succeeded)(const void *data);
+    void (*on_progress)(const void *data); /* Optional callback, called once a second. */
     const void *data;
     /* TRANSFER_AWAIT skips another program's job if this driver's stop ignores locks. */
     const struct driver *driver;

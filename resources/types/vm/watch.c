@@ -113,7 +113,8 @@ static enum health ping_guest_agent(virDomainPtr domain, uint32_t heartbeat_ms, 
         error != VIR_ERR_ARGUMENT_UNSUPPORTED)
         return HEALTH_UNKNOWN;
     ret->silent_ms = silent_ms;
-    return clock_boot_ms() - silent_ms >= heartbeat_ms ? HEALTH_SILENT : HEALTH_UNKNOWN;
+    driver_keep_clock_sampling(2 * (POLL_MS + PING_S * 1000)); /* Beyond the next ping. */
+    return driver_clock_ms() - silent_ms >= heartbeat_ms ? HEALTH_SILENT : HEALTH_UNKNOWN;
 }
 
 static bool is_paused_by_disk_error(virDomainPtr domain)
@@ -144,7 +145,7 @@ static enum health check_guest_health(virDomainPtr domain, const struct watched 
                                       struct since *since, struct disk_error *ret_error)
 {
     const struct since before = *since;
-    uint64_t now_ms = clock_boot_ms();
+    uint64_t now_ms = driver_clock_ms();
     virDomainJobInfo job;
     int state, reason;
 
@@ -282,7 +283,7 @@ static void retry_full_disks(virDomainPtr domain, struct since *since)
 {
     bool retries;
 
-    if (since->full_ms == 0 || clock_boot_ms() - since->full_ms < RETRY_SPACE_MS)
+    if (since->full_ms == 0 || driver_clock_ms() - since->full_ms < RETRY_SPACE_MS)
         return;
     since->full_ms = 0;
     pthread_mutex_lock(&lock);
@@ -297,10 +298,10 @@ static void update_host_use(virDomainPtr domain, const struct watched *w)
     static uint64_t due_ms;
     struct host_use use;
 
-    if (domain == NULL || (w->host_use.memory_mib != 0 && clock_boot_ms() < due_ms) ||
+    if (domain == NULL || (w->host_use.memory_mib != 0 && driver_clock_ms() < due_ms) ||
         !host_use_read(domain, &use))
         return;
-    due_ms = clock_boot_ms() + POLL_MS / 2;
+    due_ms = driver_clock_ms() + POLL_MS / 2;
     pthread_mutex_lock(&lock);
     if (use.memory_mib != watched.host_use.memory_mib ||
         strcmp(use.links, watched.host_use.links) != 0)
@@ -352,7 +353,7 @@ static void *watch_thread(void *unused)
     struct since since = {0};
 
     for (;;) {
-        uint64_t polled_ms = clock_boot_ms();
+        uint64_t polled_ms = driver_clock_ms();
         struct watched copy;
 
         pthread_mutex_lock(&lock);
@@ -443,7 +444,7 @@ void watch_on_guest_resumed(bool has_stood_still)
 
 enum stop_reason watch_await_stop_reason(void)
 {
-    uint64_t until_ms = clock_boot_ms() + STOP_EVENT_WAIT_MS;
+    uint64_t until_ms = driver_clock_ms() + STOP_EVENT_WAIT_MS;
     enum stop_reason stop_reason;
 
     pthread_mutex_lock(&lock);

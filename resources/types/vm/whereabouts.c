@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/memory.h"
 #include "resources/driver/threads.h"
 #include "resources/types/vm/jobs.h"
@@ -60,7 +59,7 @@ static bool take_answer(void)
 
 static bool libvirt_confirms_guest_is_off(const char *name, uint32_t wait_ms)
 {
-    uint64_t until_ms = clock_boot_ms() + wait_ms;
+    uint64_t until_ms = driver_clock_ms() + wait_ms;
 
     pthread_mutex_lock(&lock);
     if (query == QUERY_NONE) {

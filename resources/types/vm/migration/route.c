@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/array.h"
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/file.h"
 #include "net/message.h"
@@ -79,14 +78,14 @@ static struct daemon_answer ask_for_tunnel(const struct tunnel_request *r)
 static uint32_t open_tunnel(const struct tunnel_request *r, struct entrance *ret,
                             char error[CONNECTION_ERROR_BYTES])
 {
-    uint64_t until_ms = clock_boot_ms() + CONNECTION_WAIT_MS;
+    uint64_t until_ms = driver_clock_ms() + CONNECTION_WAIT_MS;
     struct daemon_answer answer;
 
     driver_progress(CONNECTION_WAIT_MS + CONNECTION_CALL_MS, "a tunnel to %s", r->node);
     waiting_transfer = r->transfer;
     while (((answer = ask_for_tunnel(r)).code == ERROR_NOT_READY ||
             answer.code == RPC_S_CALL_FAILED) &&
-           clock_boot_ms() < until_ms && !is_interrupted())
+           driver_clock_ms() < until_ms && !is_interrupted())
         poll(NULL, 0, RETRY_MS);
     waiting_transfer = NULL;
     if (answer.code == 0) {

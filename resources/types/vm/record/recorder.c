@@ -8,7 +8,6 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
-#include "base/clock.h"
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
 #include "resources/driver/threads.h"
@@ -277,7 +276,7 @@ static void poll_libvirt(struct recorder *k, bool is_asked, struct arena *a)
         record_running_guest(k, domain, live, is_asked);
     if (domain != NULL)
         virDomainFree(domain);
-    k->poll_ms = clock_boot_ms() + (live != NULL && !k->held.needs_retry ? POLL_MS : RETRY_MS);
+    k->poll_ms = driver_clock_ms() + (live != NULL && !k->held.needs_retry ? POLL_MS : RETRY_MS);
 }
 
 /* --------------------------------------------------------------------- steps */
@@ -292,7 +291,7 @@ static void store_firmware(struct recorder *k, enum firmware_part part, bool is_
     if (path == NULL || (version == 0 && k->stored[part] != 0))
         return;
     if (!is_asked && ((k->is_settled[part] && version == k->stored[part]) ||
-                      clock_boot_ms() < k->retry_ms[part]))
+                      driver_clock_ms() < k->retry_ms[part]))
         return;
     if (firmware_store(part, path, k->kept, a)) {
         k->is_settled[part] = k->stored[part] == version;
@@ -300,7 +299,7 @@ static void store_firmware(struct recorder *k, enum firmware_part part, bool is_
         k->store_error[part] = 0;
     } else if (errno != EAGAIN) {
         k->store_error[part] = errno;
-        k->retry_ms[part] = clock_boot_ms() + RETRY_MS;
+        k->retry_ms[part] = driver_clock_ms() + RETRY_MS;
     }
 }
 
@@ -311,7 +310,7 @@ static void update_metadata(struct recorder *k, bool is_asked, struct arena *a)
     bool has_changed = version != k->metadata_version && !k->has_metadata_failed;
 
     if (!is_asked && !has_changed &&
-        (k->metadata_due_ms == 0 || clock_boot_ms() < k->metadata_due_ms))
+        (k->metadata_due_ms == 0 || driver_clock_ms() < k->metadata_due_ms))
         return;
     virDomainPtr domain = connection_get_guest(k->qemu.uuid, 0);
     const struct metadata_source source = {
@@ -334,7 +333,9 @@ static void update_metadata(struct recorder *k, bool is_asked, struct arena *a)
         k->poll_ms = 0;
     k->has_restored_lists = is_done && !k->withdraws_snapshots;
     /* A second change may leave the version as it is, so each version is read twice. */
-    k->metadata_due_ms = !is_done ? clock_boot_ms() + RETRY_MS : has_changed ? clock_boot_ms() : 0;
+    k->metadata_due_ms = !is_done      ? driver_clock_ms() + RETRY_MS
+                         : has_changed ? driver_clock_ms()
+                                       : 0;
 }
 
 /* Notice the restore of an image by a program that then starts the guest itself. */
@@ -396,7 +397,7 @@ static void run_recorder_step(struct recorder *k, bool is_asked, struct report *
                       : 0;
     bool runs = !qemu_has_exited(&k->qemu, 0);
 
-    if (runs && (is_asked || version != k->status_version || clock_boot_ms() >= k->poll_ms))
+    if (runs && (is_asked || version != k->status_version || driver_clock_ms() >= k->poll_ms))
         poll_libvirt(k, is_asked, a);
     k->status_version = version;
     if (!k->has_polled)
@@ -433,7 +434,7 @@ static void *recorder_thread(void *argument)
             qemu_close(&k->qemu);
             k->qemu = new_qemu;
             k->poll_ms = 0;
-            k->metadata_due_ms = clock_boot_ms();
+            k->metadata_due_ms = driver_clock_ms();
             new_qemu.fd = -1;
         }
         k->withdraws_snapshots = withdraws_snapshots;
@@ -449,7 +450,7 @@ static void *recorder_thread(void *argument)
         answered = request;
         pthread_cond_broadcast(&changed);
         if (asked == answered)
-            thread_wait(&changed, &lock, clock_boot_ms() + STEP_MS);
+            thread_wait(&changed, &lock, driver_clock_ms() + STEP_MS);
     }
     return NULL;
 }
@@ -555,7 +556,7 @@ void recorder_report_notices(const struct guest *g)
 static bool request_update_and_wait(const struct driver *d, uint32_t limit_ms, const char *to)
 {
     uint32_t part_ms = driver_time_left_ms(d) / BUDGET_PARTS;
-    uint64_t until_ms = clock_boot_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
+    uint64_t until_ms = driver_clock_ms() + (part_ms < limit_ms ? part_ms : limit_ms);
     bool is_done;
 
     driver_progress(limit_ms, "the guest's devices to be recorded");
