@@ -62,5 +62,13 @@ const char **instance_get_list_property(struct instance *in, const char *name);
 /* Read a small file, and append a NUL; NULL with errno. */
 char *instance_read_file(struct instance *in, const char *path);
 uint64_t elapsed_ms(uint64_t since_ms);
+/* Get the time since a reading of driver_clock_ms(), without the wait for a CPU. Every limit that
+ * kills the server counts this. What concerns the other copies counts real time. */
+static inline uint64_t counted_ms(uint64_t since_ms)
+{
+    return driver_clock_ms() - since_ms;
+}
+/* How long the clock keeps sampling after a sign that the server may hang. */
+enum { SUSPICION_MS = 10000 };
 
 #endif

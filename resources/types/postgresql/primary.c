@@ -89,7 +89,8 @@ static void reset_grace_periods(void)
 {
     for (unsigned i = 0; i < COPIES_MAX; i++)
         primary.streamed_ms[i] = primary.answered_ms[i] = clock_boot_ms();
-    primary.flowed_ms = primary.served_ms = clock_boot_ms();
+    primary.flowed_ms = driver_clock_ms();
+    primary.served_ms = clock_boot_ms();
     primary.settled_ms = primary.barrier = 0;
 }
 
@@ -108,7 +109,7 @@ void primary_start_managing(struct instance *in)
 
 uint64_t primary_wal_stalled_ms(void)
 {
-    return elapsed_ms(primary.flowed_ms);
+    return counted_ms(primary.flowed_ms);
 }
 
 uint64_t primary_wal_position(void)
@@ -351,7 +352,7 @@ static void report_replication_state(struct instance *in, const struct facts *f)
     for (unsigned i = 0; i < v->count; i++)
         acknowledged += (members & COPY_BIT(i)) != 0 ? f->positions[i] : 0;
     if (!f->writes || f->flushed != primary.flushed)
-        primary.flowed_ms = clock_boot_ms();
+        primary.flowed_ms = driver_clock_ms();
     if ((uint64_t)__builtin_popcountll(members) >= f->setting.quorum &&
         (!f->commits_wait || acknowledged != primary.acknowledged))
         primary.served_ms = clock_boot_ms();

@@ -56,6 +56,8 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
     uint64_t silence_ms = server_hang_ms(in);
     const char *replaced = directory_describe_old_data_dirs(in), *text = NULL;
 
+    if (silence_ms > SILENCE_SHOWN_MS)
+        driver_keep_clock_sampling(SUSPICION_MS);
     if (silence_ms > instance_get_numeric_property(in, "HangTimeout"))
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,
                                  "the server has hung for %" PRIu64

@@ -52,7 +52,7 @@ static struct {
     int process;
     off_t log_from;
     struct session session, probe;
-    uint64_t alive_ms, probed_ms, worked_ms;
+    uint64_t alive_ms, probed_ms, worked_ms; /* By driver_clock_ms(). */
     uint64_t work;  /* The last value of read_server_progress_counter(), to detect a hang. */
     pid_t receiver; /* The WAL receiver at the last look. */
     uint64_t receiver_since_ms;
@@ -91,7 +91,7 @@ static void track_server(pid_t pid, int process)
 {
     server.pid = pid;
     server.process = process;
-    server.alive_ms = server.probed_ms = server.worked_ms = clock_boot_ms();
+    server.alive_ms = server.probed_ms = server.worked_ms = driver_clock_ms();
     server.is_recovering = true;
     server.refuses = false;
     server.furthest_segment = 0;
@@ -170,7 +170,7 @@ static void close_sessions(void)
 
 static bool exits_within(uint32_t wait_ms)
 {
-    return poll(&(struct pollfd){.fd = server.process, .events = POLLIN}, 1, (int)wait_ms) > 0;
+    return driver_wait_readable(server.process, wait_ms);
 }
 
 bool server_exit_is_pending(void)
@@ -255,11 +255,11 @@ static bool postmaster_handles_signals(void)
 
 void server_signal(int signal_number)
 {
-    uint64_t begin_ms = clock_boot_ms();
+    uint64_t begin_ms = driver_clock_ms();
 
     if (server.pid == 0)
         return;
-    while (!postmaster_handles_signals() && elapsed_ms(begin_ms) < QUIT_MS && !exits_within(5))
+    while (!postmaster_handles_signals() && counted_ms(begin_ms) < QUIT_MS && !exits_within(5))
         continue;
     pidfd_kill(server.process, signal_number);
 }
@@ -379,24 +379,25 @@ static uint64_t read_server_progress_counter(struct instance *in)
 
 void server_reset_idle_time(void)
 {
-    server.worked_ms = clock_boot_ms();
+    server.worked_ms = driver_clock_ms();
 }
 
 uint64_t server_stalled_ms(struct instance *in)
 {
-    if (elapsed_ms(server.worked_ms) >= QUERY_MS) {
+    if (counted_ms(server.worked_ms) >= QUERY_MS) {
         uint64_t work = read_server_progress_counter(in);
 
+        driver_keep_clock_sampling(SUSPICION_MS);
         if (work != server.work)
-            server.worked_ms = clock_boot_ms();
+            server.worked_ms = driver_clock_ms();
         server.work = work;
     }
-    return elapsed_ms(server.worked_ms);
+    return counted_ms(server.worked_ms);
 }
 
 static uint64_t ms_without_activity(struct instance *in)
 {
-    uint64_t unanswered_ms = elapsed_ms(server.alive_ms);
+    uint64_t unanswered_ms = counted_ms(server.alive_ms);
 
     return unanswered_ms < QUERY_MS ? unanswered_ms : MIN(unanswered_ms, server_stalled_ms(in));
 }
@@ -476,7 +477,7 @@ static void excuse_blocked_login(struct instance *in)
     if (elapsed_ms(lock.surveyed_ms) < QUERY_MS)
         return;
     const struct process_survey survey = lock_waits_survey(in, server.pid, access_superuser(in));
-    uint64_t alive_ms = clock_boot_ms() - survey.stuck_ms;
+    uint64_t now_ms = driver_clock_ms(), alive_ms = now_ms - MIN(survey.stuck_ms, now_ms);
 
     lock.surveyed_ms = clock_boot_ms();
     if (!survey.login_waits)
@@ -565,12 +566,14 @@ struct session *server_query(struct instance *in, const char *query)
     PGPing ping =
         outcome == SQL_UNREACHED && target[0] != '\0' ? PQping(target) : PQPING_NO_ATTEMPT;
 
+    if (outcome == SQL_SILENT) /* More queries may time out before the round judges the server. */
+        driver_keep_clock_sampling(SUSPICION_MS);
     server.is_recovering = ping == PQPING_REJECT;
     bool is_blocked = outcome == SQL_FAILED && sql_has_met_lock(&server.session);
 
     server.refuses = (outcome == SQL_FAILED && !is_blocked) || ping == PQPING_OK;
     server.alive_ms =
-        server.refuses ? clock_boot_ms() : MAX(server.alive_ms, server.session.answered_ms);
+        server.refuses ? driver_clock_ms() : MAX(server.alive_ms, server.session.answered_ms);
     if (is_blocked)
         note_blocked_query(in, query);
     if (outcome != SQL_DONE)
@@ -594,7 +597,7 @@ bool server_is_recovering(void)
 /* Try a new login from time to time. Returns false while that gets no response. */
 static bool probe_is_answered(struct instance *in)
 {
-    if (elapsed_ms(server.probed_ms) < PROBE_EVERY_MS)
+    if (counted_ms(server.probed_ms) < PROBE_EVERY_MS)
         return true;
     const char *target = server.is_recovering ? NULL : local_conninfo(in);
 
@@ -603,7 +606,7 @@ static bool probe_is_answered(struct instance *in)
         server.probe.polling != PGRES_POLLING_OK)
         return false;
     sql_close(&server.probe);
-    server.probed_ms = clock_boot_ms();
+    server.probed_ms = driver_clock_ms();
     return true;
 }
 
@@ -618,7 +621,7 @@ uint64_t server_unresponsive_ms(struct instance *in)
         lock_waits_prepare(&server.session);
         lock.prepared_ms = clock_boot_ms();
     }
-    uint64_t unprobed_ms = is_answered ? 0 : elapsed_ms(server.probed_ms + PROBE_EVERY_MS);
+    uint64_t unprobed_ms = is_answered ? 0 : counted_ms(server.probed_ms + PROBE_EVERY_MS);
     uint64_t inactive_ms = ms_without_activity(in);
 
     return MAX(unprobed_ms, inactive_ms);

@@ -2,7 +2,6 @@
 
 #include <signal.h>
 
-#include "base/clock.h"
 #include "base/error.h"
 #include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/backups/backup.h"
@@ -34,7 +33,7 @@ enum driver_outcome shutdown_refuse_if_locked(struct instance *in)
  */
 static bool wait_for_clients(struct instance *in, bool is_demotion)
 {
-    uint64_t begin_ms = clock_boot_ms();
+    uint64_t begin_ms = driver_clock_ms();
 
     server_query(in, ""); /* Connect while that is possible. */
     server_signal(SIGTERM);
@@ -44,7 +43,7 @@ static bool wait_for_clients(struct instance *in, bool is_demotion)
 
         if (s != NULL && sql_is_true(s, 0, "are_gone"))
             break;
-        if (elapsed_ms(begin_ms) >= instance_get_numeric_property(in, "StopTimeout"))
+        if (counted_ms(begin_ms) >= instance_get_numeric_property(in, "StopTimeout"))
             return false;
         driver_progress(0, "client sessions to close");
         if (s != NULL && is_demotion && cluster_read_state(in) &&

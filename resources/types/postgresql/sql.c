@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "resources/driver/driver.h"
 #include "resources/schema/quote.h"
 
 static bool wait_for_socket(const struct session *s, short events, uint64_t end_ms)
@@ -78,7 +79,7 @@ static enum sql_outcome await_result_until(struct session *s, uint64_t end_ms)
     }
     if (PQstatus(s->conn) != CONNECTION_OK)
         return close_after_error(s);
-    s->answered_ms = clock_boot_ms();
+    s->answered_ms = driver_clock_ms();
     if (PQresultStatus(s->result) != PGRES_FATAL_ERROR)
         return SQL_DONE;
     save_error_message(s, PQresultErrorMessage(s->result));

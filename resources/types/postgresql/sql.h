@@ -12,7 +12,7 @@ struct session {
     PGconn *conn;
     PostgresPollingStatusType polling;
     PGresult *result;     /* The last result of the last query. */
-    uint64_t answered_ms; /* When the server last finished a query, by clock_boot_ms(). */
+    uint64_t answered_ms; /* When the server last finished a query, by driver_clock_ms(). */
     char error[256];      /* One-line error message, set by SQL_FAILED and SQL_UNREACHED. */
 };
 

@@ -323,6 +323,13 @@ bool driver_stop_obeys_locks(const struct driver *d)
 
 void driver_progress(uint32_t wait_ms, const char *format, ...) {}
 
+uint64_t driver_clock_ms(void)
+{
+    return simulated_clock_ms();
+}
+
+void driver_keep_clock_sampling(uint32_t ms) {}
+
 void notice_inform(enum topic topic, const char *text) {}
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why) {}
