@@ -125,7 +125,9 @@ static uint64_t get_next_probe_time(const struct route *r, const struct route_pa
     const struct route_path *current = r->current;
     uint64_t pause_ms = p == current ? get_path_silence_limit_ms(r) : SPARE_MS;
     uint64_t earliest_ms = p->probed_ms != 0 ? p->probed_ms + pause_ms : 0;
-    uint64_t silent_ms = p->datagram_ms + pause_ms + 2 * get_round_trip_allowance_ms(r);
+    /* Datagrams go over all paths, so a spare one that falls silent is probed just as soon. */
+    uint64_t silent_ms =
+        p->datagram_ms + get_path_silence_limit_ms(r) + 2 * get_round_trip_allowance_ms(r);
 
     if (p->probe != NULL)
         return UINT64_MAX;
