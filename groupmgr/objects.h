@@ -103,6 +103,7 @@ struct settings {
     uint32_t utc_offset_min;          /* UtcOffset, signed; for failback windows. */
     uint32_t fencing_required;        /* FencingRequired, for every node. */
     uint32_t join_secret;             /* JoinSecret: enum join_secret. */
+    uint32_t link_probe_ms;           /* LinkProbeInterval */
     struct strings networks;          /* ClusterNetworks: subnets. */
 };
 

@@ -37,6 +37,7 @@ static const struct {
     {OBJECT_GROUP, "TrackRequired", TRACKING_LEVEL},
     {OBJECT_CLUSTER, "JoinSecret", ACCESS_LEVEL},
     {OBJECT_CLUSTER, "ClusterNetworks", PATHS_LEVEL},
+    {OBJECT_CLUSTER, "LinkProbeInterval", LINK_PACE_LEVEL},
 };
 
 uint32_t property_level(enum object_kind object, const char *name)

@@ -369,6 +369,9 @@ enum {
     /* COMPAT(level 6): below level 7, no node stops an unmanaged instance: unmanaged.h. */
     UNMANAGED_STOP_LEVEL = 7,
 
+    /* COMPAT(level 6): below level 7, there is no LinkProbeInterval. */
+    LINK_PACE_LEVEL = 7,
+
     /* COMPAT(level 6): below level 7, a cluster has no tiebreaker: tiebreaker.h. */
     TIEBREAKER_LEVEL = 7,
 

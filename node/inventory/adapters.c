@@ -16,8 +16,8 @@
 #include "resources/types/address/given.h"
 
 enum {
-    SETTLE_MS = 200,  /* Delay of a scan, since changes come in bursts. */
-    APART_MS = 1000,  /* Minimum time between the starts of two scans. */
+    SETTLE_MS = 200,  /* Until adapters_set_settle_time() is called. */
+    APART_FACTOR = 5, /* The starts of two scans are at least this many settle times apart. */
     AGAIN_MS = 30000, /* Rescan period after a failure, or without netlink notifications. */
     NOTICES_MAX = 64, /* Netlink notifications read per loop iteration. */
     OWN_MAX = 8,
@@ -43,6 +43,7 @@ struct adapters {
     uv_timer_t timer;
     struct scan *last;
     uint64_t scanned_ms; /* When the last scan began. */
+    unsigned settle_ms;
     bool awaits_name, scanning, changed, closing, warned;
     void (*scanned)(void *data);
     void *data;
@@ -183,9 +184,15 @@ static void on_adapter_scan_timer(uv_timer_t *timer);
 static void schedule_scan(struct adapters *a)
 {
     uint64_t since_ms = uv_now(a->loop) - a->scanned_ms;
+    uint64_t apart_ms = (uint64_t)APART_FACTOR * a->settle_ms;
 
     uv_timer_start(&a->timer, on_adapter_scan_timer,
-                   since_ms + SETTLE_MS < APART_MS ? APART_MS - since_ms : SETTLE_MS, 0);
+                   since_ms + a->settle_ms < apart_ms ? apart_ms - since_ms : a->settle_ms, 0);
+}
+
+void adapters_set_settle_time(struct adapters *a, unsigned ms)
+{
+    a->settle_ms = ms;
 }
 
 static void on_adapters_scanned(uv_work_t *work, int status)
@@ -283,6 +290,7 @@ struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
     *a = (struct adapters){
         .loop = loop,
         .fd = netlink_subscribe(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR),
+        .settle_ms = SETTLE_MS,
         .scanned = scanned,
         .data = data};
     address_parse(own_address, 0, &a->host); /* The configuration has checked it. */

@@ -288,6 +288,8 @@ void interface_report_on_state_change(struct interface_report *r, uint64_t incar
     if (incarnation != r->incarnation)
         r->reported_index = 0;
     r->incarnation = incarnation;
+    adapters_set_settle_time(r->adapters,
+                             cluster_settings(replica_cluster(r->replica))->link_probe_ms);
     link_watch_on_state_change(r->links);
     report_interfaces_if_due(r);
 }

@@ -8,19 +8,19 @@
 #include "node/links/link_probe.h"
 #include "node/replica/replica.h"
 
+/* A round lasts LinkProbeInterval. */
 enum {
-    ROUND_MS = 200,
-    /* The others count rounds. With 5 % loss in each direction, seven probes in a row go unanswered
+    /* With 5 % loss in each direction and the default interval, seven probes in a row go unanswered
      * about once in two months. A move needs four more. */
     DOUBTFUL_ROUNDS = 2,
     SILENT_ROUNDS = 7,
-    RECOVERED_ROUNDS = 15,
-    FIRST_ANSWER_ROUNDS = 50, /* After this many, a port that nobody answers is asked seldom. */
     /* Switches with dynamic ARP inspection shut a port down at 15 ARP packets a second, answers
      * included. So a port that works asks one target, in every second round. */
     USUAL_PACE_ROUNDS = 2,
-    SLOW_PACE_ROUNDS = 150,
-    LIST_ROUNDS = 5, /* The list of ports follows the state this often at most. */
+    RECOVERED_MS = 3000,
+    FIRST_ANSWER_MS = 10000, /* After this time, a port that nobody answers is asked seldom. */
+    SLOW_PACE_MS = 30000,
+    LIST_MS = 1000, /* The list of ports follows the state this often at most. */
     ANSWERS_PER_ROUND_MAX = 512,
 };
 
@@ -51,6 +51,16 @@ struct link_watch {
     uint64_t listed_index, listed_ms; /* The state from which `ports` was made, and when. */
     struct port_state states[NODE_INTERFACES_MAX]; /* At the same positions as `ports`. */
 };
+
+static unsigned get_round_ms(const struct link_watch *w)
+{
+    return cluster_settings(replica_cluster(w->replica))->link_probe_ms;
+}
+
+static unsigned rounds_in(const struct link_watch *w, unsigned ms)
+{
+    return ms / get_round_ms(w);
+}
 
 static const struct net_interface *find_own_interface(const struct link_watch *w, uint64_t id)
 {
@@ -101,7 +111,7 @@ static bool update_list(struct link_watch *w, uint64_t now_ms)
     struct floating_ports ports = {0};
 
     if (cluster_index(c) == w->listed_index || !replica_is_live(w->replica) ||
-        now_ms < w->listed_ms + (uint64_t)LIST_ROUNDS * ROUND_MS)
+        now_ms < w->listed_ms + LIST_MS)
         return false;
     w->listed_index = cluster_index(c);
     w->listed_ms = now_ms;
@@ -134,7 +144,7 @@ static void note_answer(struct link_watch *w, const struct link_answer *answer, 
     }
 }
 
-static void count_round(struct port_state *s, bool is_answered)
+static void count_round(const struct link_watch *w, struct port_state *s, bool is_answered)
 {
     s->recovered_rounds -= s->recovered_rounds > 0;
     s->rounds++;
@@ -142,7 +152,7 @@ static void count_round(struct port_state *s, bool is_answered)
         return;
     s->next_target += !is_answered;
     if (is_answered && s->has_ever_answered && s->unanswered >= SILENT_ROUNDS)
-        s->recovered_rounds = RECOVERED_ROUNDS;
+        s->recovered_rounds = rounds_in(w, RECOVERED_MS);
     s->has_ever_answered |= is_answered;
     s->unanswered = is_answered ? 0 : s->unanswered + (s->unanswered < UINT32_MAX);
 }
@@ -170,8 +180,10 @@ static unsigned rounds_between_probes(const struct link_watch *w, const struct p
     if (s->own.is_unnumbered && s->unanswered > SILENT_ROUNDS)
         return some_unnumbered_port_hears(find_own_interface(w, s->interface), HEARING_GATEWAY)
                    ? 1
-                   : SLOW_PACE_ROUNDS;
-    return s->has_ever_answered || s->rounds < FIRST_ANSWER_ROUNDS ? 1 : SLOW_PACE_ROUNDS;
+                   : rounds_in(w, SLOW_PACE_MS);
+    return s->has_ever_answered || s->rounds < rounds_in(w, FIRST_ANSWER_MS)
+               ? 1
+               : rounds_in(w, SLOW_PACE_MS);
 }
 
 /* Stay with a target while it answers, and ask it directly, to spare the network broadcasts. */
@@ -203,8 +215,8 @@ static void on_round_timer(uv_timer_t *timer)
         bool is_answered = (answered >> i & 1) != 0;
 
         has_news |= (s->was_asked || is_answered) && (s->unanswered > 0 || !s->has_ever_answered);
-        count_round(s, is_answered);
-        has_news |= s->recovered_rounds > 0 || s->rounds == FIRST_ANSWER_ROUNDS;
+        count_round(w, s, is_answered);
+        has_news |= s->recovered_rounds > 0 || s->rounds == rounds_in(w, FIRST_ANSWER_MS);
     }
     has_news |= update_list(w, uv_now(timer->loop));
     for (unsigned i = 0; i < w->ports.count; i++) {
@@ -213,7 +225,7 @@ static void on_round_timer(uv_timer_t *timer)
     }
     w->is_scheduled = has_work || cluster_index(replica_cluster(w->replica)) != w->listed_index;
     if (w->is_scheduled)
-        housekeeping_schedule(timer, on_round_timer, ROUND_MS);
+        housekeeping_schedule(timer, on_round_timer, get_round_ms(w));
     if (has_news)
         w->changed(w->data);
 }
@@ -223,7 +235,7 @@ void link_watch_on_state_change(struct link_watch *w)
     if (w->is_scheduled || w->closing)
         return;
     w->is_scheduled = true;
-    housekeeping_schedule(&w->timer, on_round_timer, (uint64_t)LIST_ROUNDS * ROUND_MS);
+    housekeeping_schedule(&w->timer, on_round_timer, LIST_MS);
 }
 
 /* --------------------------------------------------------------------- results */
@@ -261,7 +273,8 @@ void link_watch_fill_unnumbered(const struct link_watch *w, const struct floatin
         facts->hearing = HEARING_NOTHING;
     } else if (has_answered) {
         facts->hearing = HEARING_GATEWAY;
-    } else if (s == NULL || s->rounds < FIRST_ANSWER_ROUNDS) { /* The link or daemon is new. */
+    } else if (s == NULL ||
+               s->rounds < rounds_in(w, FIRST_ANSWER_MS)) { /* The link or daemon is new. */
         facts->hearing = own->facts.hearing;
         facts->awaits_probe = own->facts.awaits_probe || !own->facts.has_link;
     }

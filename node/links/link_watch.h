@@ -1,5 +1,5 @@
-/* Probes the ports of floating IPs several times a second (floating_ports.h, link_probe.h), so that
- * a dead port is known after about 1.6 s.
+/* Probes the ports of floating IPs in rounds (floating_ports.h, link_probe.h). A dead port is known
+ * after about eight rounds, which is 1.6 s with the default LinkProbeInterval.
  *
  * Silence is counted in probes, not in time, so a stalled daemon finds none. It means something
  * only where these probes are known to be answered: a network may filter them. Slower ways then

@@ -78,6 +78,8 @@ static void await_first_probe(struct port_history *port, const struct net_interf
 void reachability_update(struct reach_findings *r, const struct cluster *c, const struct node *self,
                          uint64_t now_ms, reach_verdict_of verdict_of, const void *data)
 {
+    uint64_t silent_hold_ms = MIN(REACH_SILENT_HOLD_MS, 3 * cluster_settings(c)->link_probe_ms);
+
     for (unsigned k = 0; k < self->interface_count; k++) {
         const struct net_interface *own = self->interfaces[k];
         struct reach_finding *last = &r->items[k], found = {.interface = own->id};
@@ -96,7 +98,7 @@ void reachability_update(struct reach_findings *r, const struct cluster *c, cons
         bool is_partial = found.unreached != 0 && !found.is_isolated;
         bool is_silent = found.is_isolated && (r->silent >> k & 1) != 0;
         uint64_t hold_ms = is_partial  ? REACH_PARTIAL_HOLD_MS
-                           : is_silent ? REACH_SILENT_HOLD_MS
+                           : is_silent ? silent_hold_ms
                                        : REACH_HOLD_MS;
         /* The next outage may have begun, and a report between the two would restart the wait. */
         bool may_relapse =

@@ -15,8 +15,9 @@
 
 enum {
     REACH_HOLD_MS = 3000,
-    /* The same if frequent probes go unanswered, too. The paths to a node that has died fail one
-     * after another, and for that moment it seems to answer elsewhere. */
+    /* The same if frequent probes go unanswered, too, but at most three of their rounds. The paths
+     * to a node that has died fail one after another, and for that moment it seems to answer
+     * elsewhere. */
     REACH_SILENT_HOLD_MS = 150,
     REACH_PARTIAL_HOLD_MS = 7000,
     REACH_OUTAGE_MS_MAX = 10000,

@@ -72,6 +72,12 @@ void adapters_free(struct adapters *a)
     free(a);
 }
 
+void adapters_set_settle_time(struct adapters *a, unsigned ms)
+{
+    (void)a;
+    (void)ms;
+}
+
 const struct adapter_scan_result *adapters_last_scan(const struct adapters *a)
 {
     return a->news.choice.count > 0 ? &a->news : NULL;

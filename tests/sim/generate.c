@@ -362,6 +362,8 @@ static void plan_switches(struct schedule *to, uint64_t seed, const struct profi
     if (s->dual == 0)
         return;
     rng_seed(&r, seed, 170);
+    if (seed % 2 == 0)
+        schedule_add(to, at, "call c%u cluster-set LinkProbeInterval:20", OPERATOR);
     while (at < DURATION_MS) {
         unsigned machines = rng_chance(&r, 500) ? 255 : 1U << some_node(&r, s);
 

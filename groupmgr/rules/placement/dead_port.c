@@ -15,15 +15,25 @@
 enum {
     /* Approximate time for a node to detect a dead switch port: node/paths/reachability.h. */
     DETECTION_MS = 4000,
-    QUICK_DETECTION_MS = 1500, /* The same from QUICK_LINK_LEVEL on: node/links/link_watch.h. */
     /* When a switch fails or returns for all nodes, their reports are up to this far apart. */
     DELAY_MS_MIN = 3000,
-    /* The same for addresses that leave at once. A needless move of those does little harm. */
-    CARRIER_DELAY_MS = 300,
-    QUICK_DELAY_MS = 900,
+    CARRIER_DELAY_MS_MAX = 300, /* The same for addresses that leave a lost carrier at once. */
     BUSY_RETRY_MS = 1000,
     GUEST_RETRY_MS = 5 * 60 * 1000, /* Each attempt to move a guest pauses it. */
 };
+
+/* From QUICK_LINK_LEVEL on, a node needs seven or eight probes: node/links/link_watch.h. */
+static uint32_t port_detection_ms(const struct cluster *c)
+{
+    return c->level >= QUICK_LINK_LEVEL ? c->settings.link_probe_ms * 15 / 2 : DETECTION_MS;
+}
+
+/* Get how long addresses that leave at once wait for other nodes to report the same fault. That is
+ * only a few probes, since a needless move of those does little harm. */
+static uint32_t quick_delay_ms(const struct cluster *c)
+{
+    return c->settings.link_probe_ms * 9 / 2;
+}
 
 static uint32_t link_timeout_ms(const struct resource *r)
 {
@@ -63,7 +73,7 @@ static uint32_t link_patience_ms(const struct cluster *c, const struct resource 
                                  const struct node *owner)
 {
     const struct net_interface *on = resource_interface(r, owner);
-    uint32_t detection_ms = c->level >= QUICK_LINK_LEVEL ? QUICK_DETECTION_MS : DETECTION_MS;
+    uint32_t detection_ms = port_detection_ms(c);
     struct guest_link link;
 
     if (r->state != RESOURCE_ONLINE || r->restart_action != 2)
@@ -73,11 +83,11 @@ static uint32_t link_patience_ms(const struct cluster *c, const struct resource 
     if (on == NULL)
         return 0;
     if (address_waits_for_link(r))
-        return CARRIER_DELAY_MS;
+        return MIN(quick_delay_ms(c), CARRIER_DELAY_MS_MAX);
     if (!interface_is_proven_dead(on))
         return 0;
     if (address_leaves_dead_link_at_once(r))
-        return QUICK_DELAY_MS;
+        return quick_delay_ms(c);
     return MAX(link_timeout_ms(r), detection_ms + DELAY_MS_MIN) - detection_ms;
 }
 

@@ -151,6 +151,7 @@ static const struct common_meaning cluster_meanings[] = {
     {"UtcOffset", "offset of local time from UTC, for failback windows", IN(MIN)},
     {"JoinSecret", "who may join with the cluster secret: initial members (founding) or all (always)", CHOICE(join_secrets)},
     {"ClusterNetworks", "subnets that carry cluster traffic, besides the nodes' configured addresses", PLAIN},
+    {"LinkProbeInterval", "interval of the probes of a floating IP's port; if shorter, addresses leave a dead link sooner", IN(MS)},
 };
 
 static const struct common_meaning fence_meanings[] = {

@@ -273,6 +273,7 @@ static const struct common cluster_common[] = {
     NUMBER(settings, join_secret, "JoinSecret", 0, JOIN_SECRET_ALWAYS, JOIN_SECRET_FOUNDING),
     LIST(settings, networks, "ClusterNetworks", .is_valid = subnets_are_valid,
          .wants = "at most 7 subnets, such as 10.0.1.0/24"),
+    NUMBER(settings, link_probe_ms, "LinkProbeInterval", 20, 200, 200),
 };
 /* clang-format on */
 

@@ -85,6 +85,23 @@ Test(reach, only_a_lasting_change_counts)
     care_expect_keys(&t, "");
 }
 
+Test(reach, a_silent_port_counts_after_three_short_probe_intervals)
+{
+    char name[] = "LinkProbeInterval";
+    struct property interval = {.name = name, .type = PROPERTY_DWORD, .dword = 20};
+
+    care_apply(
+        &t, &(struct command){.kind = COMMAND_CLUSTER_SET, .settings.properties = {&interval, 1}});
+    findings.silent = 1;
+    lasts(PATH_FAILS, PATH_FAILS, 0);
+    now_ms = 59;
+    lasts(PATH_FAILS, PATH_FAILS, 0);
+    care_expect_keys(&t, "");
+    now_ms = 60;
+    lasts(PATH_FAILS, PATH_FAILS, 0);
+    care_expect(&t, lost, "for a: eth1 of a reaches no other node");
+}
+
 Test(reach, the_end_of_an_isolation_counts_at_once)
 {
     lasts(PATH_FAILS, PATH_FAILS, REACH_HOLD_MS);
