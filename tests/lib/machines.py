@@ -23,6 +23,7 @@ import shutil
 import signal
 import stat
 import subprocess
+import sys
 import tempfile
 import uuid
 from collections.abc import Callable, Iterator
@@ -118,6 +119,19 @@ exec env -i container=holdfast PATH="$PATH" chroot . /bin/sh -c '
     exec /lib/systemd/systemd --system --show-status=0 --log-target=null'
 """
 
+# Runs a command whose children's clocks are ahead by the milliseconds of the first argument.
+# unshare(1) takes only whole seconds.
+WITH_CLOCKS_AHEAD = r"""
+import ctypes, os, sys
+CLONE_NEWTIME = 0x80
+if ctypes.CDLL(None).unshare(CLONE_NEWTIME) != 0:
+    sys.exit("this kernel has no time namespaces")
+seconds, ms = divmod(int(sys.argv[1]), 1000)
+with open("/proc/self/timens_offsets", "w") as file:
+    file.write(f"monotonic {seconds} {ms * 10**6}\nboottime {seconds} {ms * 10**6}\n")
+os.execvp(sys.argv[2], sys.argv[2:])
+"""
+
 # Units that a test has no use for, or that would change the kernel below all machines.
 WITHOUT = """getty.target timers.target remote-fs.target paths.target cryptsetup.target
     integritysetup.target veritysetup.target swap.target
@@ -211,6 +225,7 @@ class Machine:
         self.folder = site.folder / name
         self.process: Optional[subprocess.Popen[bytes]] = None
         self.pid = 0  # Of its systemd, as this machine counts.
+        self.clock_ahead_ms = 0  # Of its monotonic clocks, from its next boot on.
         site.run(f"""
             mount --mkdir -t tmpfs tmpfs {self.folder}
             mkdir -p {self.folder}/changes/etc/systemd/system {self.folder}/work {self.folder}/root
@@ -246,9 +261,11 @@ class Machine:
         cgroup = self.site.cgroup / self.name
         cgroup.mkdir(exist_ok=True)
         log = self.site.inside(self.folder / "boot.log")  # unshare complains at each power cut.
+        shift = [sys.executable, "-c", WITH_CLOCKS_AHEAD, str(self.clock_ahead_ms)]
         with open(log, "wb") as errors:
             self.process = subprocess.Popen(
-                [*self.site.enter, "nsenter", f"--net=/run/netns/{self.name}",
+                [*(shift if self.clock_ahead_ms else []),
+                 *self.site.enter, "nsenter", f"--net=/run/netns/{self.name}",
                  "unshare", "--mount", "--uts", "--ipc", "--pid", "--fork", "--kill-child",
                  "--propagation", "private", "bash", "-euc", BOOT, "bash", str(self.folder),
                  str(cgroup), self.name, "first", BOOT], stdin=subprocess.DEVNULL, stderr=errors)

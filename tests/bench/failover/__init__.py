@@ -8,6 +8,6 @@ services.py          PostgreSQL and guests        pgsqlms.py            that age
 promotion.py         the type postgresql          patroni_cluster.py    Patroni beside it
 committer.py         their client                 consumer.py           their logical consumer
 proxy.py             HAProxy and a floating IP    keepalived_cluster.py keepalived beside it
-prober.py            their clients
+prober.py            their clients                idle.py               what idle nodes cost
 pair.py              two nodes and a witness      pair_clusters.py      both managers on them
 """

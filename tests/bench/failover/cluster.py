@@ -44,6 +44,7 @@ class Nodes(abc.ABC):
     units: dict[str, str]  # The manager's systemd units, each with its data directory.
     more_data: list[str] = []  # Further directories that belong on a real disk.
     poll_s: float  # Between two questions to the manager, which cost CPU time.
+    clock_step_ms = 0  # Each machine's monotonic clocks are this far ahead of the former's.
 
     def __init__(self, parent: pathlib.Path, networks: int):
         self.networks = networks
@@ -54,8 +55,9 @@ class Nodes(abc.ABC):
 
     def form(self) -> None:
         self.site.run(f"mount --bind '{self.directory}' {self.site.folder}/shared")
-        for name in self.names:
+        for number, name in enumerate(self.names):
             self.hosts[name] = Host(self.site.add(name))
+            self.hosts[name].machine.clock_ahead_ms = number * self.clock_step_ms
         if self.networks == 2:
             self.site.add_network()
         for host in self.hosts.values():
@@ -179,6 +181,7 @@ class Nodes(abc.ABC):
 
 class Cluster(Nodes):
     """A manager that runs any service, and whose disks can have faults."""
+    has_disk_faults = True  # They need a preloaded library, which costs CPU time.
 
     def form(self) -> None:
         super().form()
@@ -191,7 +194,7 @@ class Cluster(Nodes):
             shutil.copy(program, host.path("/opt"))
         host.write(JOURNAL, "")
         Control(host.path(CONTROL)).create()
-        for unit, data in self.units.items():
+        for unit, data in self.units.items() if self.has_disk_faults else ():
             host.write(f"/etc/systemd/system/{unit}.service.d/faults.conf",
                        f"[Service]\nEnvironment=LD_PRELOAD={SHIM} FAULTS_CONTROL={CONTROL} "
                        f"FAULTS_DATA={data}\n")

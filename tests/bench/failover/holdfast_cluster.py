@@ -5,6 +5,7 @@ import pathlib
 from collections.abc import Iterator
 from typing import Any
 
+from chaos_runner.trials.manual import block
 from harness import Broken, Client, Refused, Rpc
 from hosts import DATA, SOCKET, Host
 from machines import NETWORK, SECOND_NETWORK
@@ -12,6 +13,7 @@ from machines import NETWORK, SECOND_NETWORK
 from .cluster import BEAT, JOURNAL, Cluster
 
 OFTEN = 1000  # More failures than a run makes.
+TUNING = "how-to/fast-address-failover.md"  # The settings of the contender "tuned".
 
 
 class Holdfast(Cluster):
@@ -34,11 +36,15 @@ class Holdfast(Cluster):
     def install(self, host: Host) -> None:
         host.install([other.machine for other in self.hosts.values()], None)
         file = host.path("/etc/holdfast/holdfast.conf")
-        file.write_text(file.read_text().replace("[cluster]\n",
-                                                 f"[cluster]\nprofile = {self.profile}\n"))
+        is_tuned = self.profile == "tuned"
+        profile = f"[cluster]\nprofile = {'fast' if is_tuned else self.profile}\n"
+        file.write_text(file.read_text().replace("[cluster]\n", profile)
+                        + (block(TUNING, "direct_lease_ms") if is_tuned else ""))
 
     def configure(self) -> None:
         self.call("cluster.set", properties={"QuarantineThreshold": 0})
+        if self.profile == "tuned":
+            self.hosts["n1"].sh(block(TUNING, "LinkProbeInterval"))
         if self.networks == 2:
             self.call("cluster.set", properties={"ClusterNetworks": [f"{SECOND_NETWORK}.0/24"]})
             files = [host.path(f"{DATA}/addresses") for host in self.hosts.values()]

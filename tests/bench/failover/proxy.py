@@ -50,6 +50,7 @@ HISTORIES = [
     History("the owner's port is dead", "port", {"default": 3000, "fast": 3000}),
     History("a tracked check begins to fail", "check", {})]
 WAITED_OUT = ("power", "carrier", "port", "check")  # Holdfast is to beat keepalived in these.
+TUNED_RATIOS = {"power": 1.0, "carrier": 1.5, "port": 1.5}  # Of the gaps of keepalived-fast.
 
 
 class Round(NamedTuple):
@@ -66,7 +67,7 @@ class HoldfastProxy(Holdfast):
 
     def __init__(self, profile: str, parent: pathlib.Path):
         super().__init__(profile, parent, 2)
-        self.period_s = 0.1 if profile == "fast" else 0.25  # Of its lease renewals.
+        self.period_s = 0.25 if profile == "default" else 0.1  # Of its lease renewals.
 
     def install(self, host: Host) -> None:
         super().install(host)
@@ -220,6 +221,10 @@ def targets(results: Results, profile: str) -> Iterator[tuple[str, bool]]:
         if history.event in WAITED_OUT and profile == "default" and "keepalived" in results:
             yield (f"{history.title}: less than keepalived",
                    gap(profile, history) < gap("keepalived", history))
+        if history.event in TUNED_RATIOS and profile == "tuned" and "keepalived-fast" in results:
+            ratio = gap(profile, history) / gap("keepalived-fast", history)
+            yield (f"{history.title}: {ratio:.2f} of keepalived, at most "
+                   f"{TUNED_RATIOS[history.event]}", ratio <= TUNED_RATIOS[history.event])
         if history.event == "bad-file":
             yield (f"{history.title}: served throughout",
                    all(not r.has_moved and r.gap_ms < 1000 * HICCUP_S for r in rounds))
@@ -240,7 +245,7 @@ def show(results: Results) -> None:
     for history in (history for history in played if history.waiting):
         report.row(history.title, (report.triple(r.told_ms for r in own[history.title])
                                    for own in results.values()))
-    for profile in (who for who in ("default", "fast") if who in results):
+    for profile in (who for who in ("default", "fast", "tuned") if who in results):
         print(f"\nTargets of the profile {profile}: medians, but every round for the bad file")
         for words, reached in targets(results, profile):
-            print(f"  {words:58s}{'PASS' if reached else 'FAIL'}")
+            print(f"  {words:70s}{'PASS' if reached else 'FAIL'}")

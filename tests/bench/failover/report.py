@@ -5,8 +5,8 @@ from statistics import median
 
 from .cases import CASES, FAULTS, TROUBLES, Result
 
-TITLES = {"default": "Holdfast", "fast": "Holdfast, fast", "pacemaker": "Pacemaker",
-          "patroni": "Patroni", "patroni-fast": "Patroni, shortest",
+TITLES = {"default": "Holdfast", "fast": "Holdfast, fast", "tuned": "Holdfast, tuned",
+          "pacemaker": "Pacemaker", "patroni": "Patroni", "patroni-fast": "Patroni, shortest",
           "keepalived": "keepalived", "keepalived-fast": "keepalived, 0.1 s"}
 Results = dict[tuple[str, str], list[Result]]  # By case and contender.
 

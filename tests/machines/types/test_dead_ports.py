@@ -8,6 +8,7 @@ import time
 import pytest
 from hosts import cluster, wait_for
 from scsi_disks import scsi_disk, why_no_scsi_disks
+from typed_pages import Page, machine_shell
 
 pytestmark = pytest.mark.long
 PATIENCE = 120
@@ -173,6 +174,29 @@ def test_addresses_alone_leave_a_lost_carrier_only_for_a_better_node():
         with pulled_cables([n1]):
             wait_until_served(n2, client)
         assert not re.search("resource ip.* Failed", n1.holdfast("events"))
+
+
+def test_a_short_probe_interval_probes_more_often_and_still_moves_the_address():
+    def probes_per_renewal():
+        """Both come from the daemon's timers, so the machine's load slows both."""
+        n1.sh("nft 'table netdev count { chain out { type filter hook egress device eth0 "
+              "priority 0; arp operation request counter; udp dport 7400 counter; }; }'")
+
+        def counts():
+            found = re.findall(r"packets (\d+)", n1.sh("nft list table netdev count"))
+            return int(found[1]) >= 40 and [int(count) for count in found]
+        probes, renewals = wait_for(counts, "n1 has renewed its lease", PATIENCE)
+        n1.sh("nft delete table netdev count")
+        return probes / renewals
+
+    with web_with_a_second_cluster_network() as ((n1, n2, _), client):
+        n1.sh("holdfast resource owners ip set n1 n2")
+        usual = wait_for(probes_per_renewal, "n1 probes its port", PATIENCE)
+        with Page("how-to/fast-address-failover.md") as page:
+            page.type(machine_shell(n1.machine.try_run), "LinkProbeInterval")
+        wait_for(lambda: probes_per_renewal() > 4 * usual, "n1 probes more often", PATIENCE)
+        with dead_ports([n1]):
+            wait_until_served(n2, client)
 
 
 def test_a_link_that_has_flapped_still_reports_its_dead_port_at_once():
