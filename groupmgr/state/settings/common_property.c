@@ -13,7 +13,7 @@ const struct common *common_find(enum object_kind object, const char *name, uint
 
     for (size_t i = 0; i < count; i++)
         if (name_equal(table[i].property.name, name))
-            return property_level(object, name) <= level ? &table[i] : NULL;
+            return level >= LEVEL_MAX || property_level(object, name) <= level ? &table[i] : NULL;
     return NULL;
 }
 
