@@ -13,7 +13,7 @@
  * Invariant: a follower stands for election between T + d and 2T after an announcing heartbeat. The
  * lower bound lets the next heartbeat be T - h late, as always. The upper bound is the usual one.
  * A leader dies on average d / 2 longer after its last heartbeat, and the timeouts grow by d / 2 on
- * average. So a dead leader is replaced no later, neither at worst nor on average.
+ * average. So a dead leader is noticed no later, neither at worst nor on average.
  *
  * Invariant: a leader steps down at most T + h after the last heartbeat that a majority has
  * answered, as always. libraft counts T from the tick that sees the answers, so the time that the
