@@ -152,6 +152,34 @@ static int set_up_child(const struct spawn_plan *p, const int ends[REPORT + 1], 
     return report;
 }
 
+static _Noreturn void execute(const struct spawn_plan *p, int report)
+{
+    (p->is_exact_path ? execv : execvp)(p->path != NULL ? p->path : p->argv[0],
+                                        (char *const *)(uintptr_t)p->argv);
+    fail_to_start(report, cannot_run);
+}
+
+/* Invariant: a child of vfork() changes no memory of its parent, except errno and unused stack. It
+ * holds because the steps of set_up_child() that are not excluded here are plain system calls, and
+ * because no signal is unblocked before all handlers are reset. */
+static bool may_share_memory(const struct spawn_plan *p)
+{
+    return p->environment == NULL && p->prepare == NULL && !p->is_detached && !p->keeps_signals;
+}
+
+/* Returns only in the parent. posix_spawn() would do the same, but lacks steps of the set-up. */
+static pid_t vfork_and_execute(const struct spawn_plan *p, const int ends[REPORT + 1], pid_t parent)
+{
+    sigset_t mask;
+    /* NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork, clang-analyzer-unix.Vfork) */
+    pid_t pid = vfork();
+
+    if (pid == 0)
+        execute(p, set_up_child(p, ends, parent, &mask));
+    /* NOLINTEND(clang-analyzer-security.insecureAPI.vfork, clang-analyzer-unix.Vfork) */
+    return pid;
+}
+
 /* ------------------------------------------------------------------- the start */
 
 static bool watch(const struct spawn *s, int which)
@@ -204,7 +232,7 @@ static bool open_stream(struct spawn *s, int which, int kind, int *ret_end)
 }
 
 /* Returns the descriptor of the report's pipe in the child, and -1 in the parent. */
-static int start_child(struct spawn *s, const struct spawn_plan *plan)
+static int start_child(struct spawn *s, const struct spawn_plan *plan, bool shares_memory)
 {
     const int kinds[] = {plan->input, plan->output, plan->errors, plan->passed, SPAWN_PIPE};
     int ends[REPORT + 1] = {-1, -1, -1, -1, -1};
@@ -226,7 +254,10 @@ static int start_child(struct spawn *s, const struct spawn_plan *plan)
         is_ready = open_stream(s, i, kinds[i], &ends[i]);
     sigfillset(&all); /* A program's child must run none of the caller's signal handlers. */
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    s->pid = is_ready ? fork_for(plan) : -1;
+    if (!is_ready)
+        s->pid = -1;
+    else
+        s->pid = shares_memory ? vfork_and_execute(plan, ends, parent) : fork_for(plan);
     if (s->pid == 0) {
         finish(s);
         return set_up_child(plan, ends, parent, &before);
@@ -243,18 +274,16 @@ static int start_child(struct spawn *s, const struct spawn_plan *plan)
 
 int spawn_start(struct spawn *s, const struct spawn_plan *plan)
 {
-    int report = start_child(s, plan);
+    int report = start_child(s, plan, false);
 
-    if (report < 0)
-        return s->error;
-    (plan->is_exact_path ? execv : execvp)(plan->path != NULL ? plan->path : plan->argv[0],
-                                           (char *const *)(uintptr_t)plan->argv);
-    fail_to_start(report, cannot_run);
+    if (report >= 0)
+        execute(plan, report);
+    return s->error;
 }
 
 bool spawn_fork(struct spawn *s, const struct spawn_plan *plan)
 {
-    int report = start_child(s, plan);
+    int report = start_child(s, plan, false);
 
     close_all(&report, 1);
     return report >= 0;
@@ -397,8 +426,12 @@ bool spawn_wait(struct spawn *s, uint32_t wait_ms)
     return true;
 }
 
-int spawn_await_start(struct spawn *s)
+int spawn_start_and_await(struct spawn *s, const struct spawn_plan *plan)
 {
+    if (may_share_memory(plan))
+        start_child(s, plan, true);
+    else
+        spawn_start(s, plan);
     while (s->state != SPAWN_FINISHED && s->watched[REPORT] >= 0) {
         poll(&(struct pollfd){.fd = s->watched[REPORT], .events = POLLIN}, 1, -1);
         read_report(s);

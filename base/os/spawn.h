@@ -119,9 +119,13 @@ int spawn_start(struct spawn *s, const struct spawn_plan *plan);
  * child, which must not use `s`, and must exit instead of returning. In the parent, `error` is then
  * what spawn_start() would have returned. */
 bool spawn_fork(struct spawn *s, const struct spawn_plan *plan);
-/* Block until the child is set up and executed, without a time limit. Returns `error`; unless that
- * is 0, `s` has finished. */
-int spawn_await_start(struct spawn *s);
+/* Start a program, and block until it is set up and executed, without a time limit. Returns
+ * `error`; unless that is 0, `s` has finished.
+ *
+ * A fork costs time for each page of the caller, and afterwards a fault in each page that the
+ * caller writes. This function avoids both with vfork(), unless the plan has `environment`,
+ * `prepare`, `is_detached` or `keeps_signals`. */
+int spawn_start_and_await(struct spawn *s, const struct spawn_plan *plan);
 /* Wait up to `wait_ms` for the next event, and handle it. Returns whether `s` has finished. */
 bool spawn_poll(struct spawn *s, uint32_t wait_ms);
 /* Get the time after which spawn_poll() is due although `fd` is silent. */

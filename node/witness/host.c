@@ -246,8 +246,7 @@ static void spawn_arbiter(struct witness_host *h)
                                     .group = SPAWN_OWN_SESSION,
                                     .limit_ms = SPAWN_FOREVER};
 
-    spawn_start(&h->arbiter, &plan);
-    if (spawn_await_start(&h->arbiter) != 0)
+    if (spawn_start_and_await(&h->arbiter, &plan) != 0)
         log_error("witness", "cannot start the arbiter of the witness disk: %s",
                   uv_strerror(-h->arbiter.error));
 }

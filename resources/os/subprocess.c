@@ -103,23 +103,22 @@ int subprocess_start(uv_loop_t *loop, const struct subprocess_plan *plan, struct
     e->plan = *plan;
     uv_timer_init(loop, &e->timer);
     e->timer.data = e;
-    spawn_start(&e->child,
-                &(struct spawn_plan){.argv = (const char *const *)plan->args,
-                                     .environment = plan->environment,
-                                     .data = e,
-                                     .input = plan->input != NULL ? SPAWN_PIPE : SPAWN_NULL,
-                                     .output = SPAWN_PIPE,
-                                     .errors = SPAWN_PIPE,
-                                     .passed = plan->passed_fd,
-                                     .directory = "/",
-                                     .feed = plan->input,
-                                     .printed = on_printed,
-                                     .group = SPAWN_OWN_SESSION,
-                                     .limit_ms = plan->timeout_ms,
-                                     .kills_leftovers = true,
-                                     .drain_ms = DRAIN_MS});
+    const struct spawn_plan child_plan = {.argv = (const char *const *)plan->args,
+                                          .environment = plan->environment,
+                                          .data = e,
+                                          .input = plan->input != NULL ? SPAWN_PIPE : SPAWN_NULL,
+                                          .output = SPAWN_PIPE,
+                                          .errors = SPAWN_PIPE,
+                                          .passed = plan->passed_fd,
+                                          .directory = "/",
+                                          .feed = plan->input,
+                                          .printed = on_printed,
+                                          .group = SPAWN_OWN_SESSION,
+                                          .limit_ms = plan->timeout_ms,
+                                          .kills_leftovers = true,
+                                          .drain_ms = DRAIN_MS};
     /* Until its exec, the child has copies of this process's sockets and file locks. */
-    int rc = -spawn_await_start(&e->child);
+    int rc = -spawn_start_and_await(&e->child, &child_plan);
 
     if (rc == 0 && (rc = uv_poll_init(loop, &e->poll, e->child.fd)) != 0) {
         spawn_kill(&e->child);

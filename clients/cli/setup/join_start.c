@@ -82,9 +82,8 @@ static int start_program(struct join *j)
                                     .group = SPAWN_OWN_SESSION,
                                     .limit_ms = SPAWN_FOREVER};
 
-    spawn_start(&j->child, &plan);
+    j->has_child = spawn_start_and_await(&j->child, &plan) == 0;
     close(log);
-    j->has_child = spawn_await_start(&j->child) == 0;
     return j->child.error;
 }
 

@@ -110,8 +110,7 @@ static const char *query_helper_as_child(char *program, const struct helper_ques
                                     .input = spawn_fd(fds[1]),
                                     .closes_others = true,
                                     .limit_ms = SPAWN_FOREVER};
-    spawn_start(&helper, &plan);
-    int error = spawn_await_start(&helper);
+    int error = spawn_start_and_await(&helper, &plan);
     close(fds[1]);
     set_socket_timeouts(fds[0]);
     bool answered = error == 0 && exchange_with_helper(fds[0], q, ret);

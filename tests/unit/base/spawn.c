@@ -8,7 +8,10 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -218,12 +221,76 @@ Test(spawn, a_child_dies_with_its_parent_also_after_a_change_of_user)
 {
     prctl(PR_SET_CHILD_SUBREAPER, 1);
     if (spawn_fork(&s, UNLIMITED(CAPTURED))) {
-        spawn_start(&s, UNLIMITED(.argv = SHELL("exec sleep 999"), .parent_death_signal = SIGUSR1,
-                                  .prepare = clear_parent_death_signal));
-        _exit(spawn_await_start(&s) != 0 || dprintf(STDOUT_FILENO, "%d", s.pid) < 0);
+        int error = spawn_start_and_await(&s, UNLIMITED(.argv = SHELL("exec sleep 999"),
+                                                        .parent_death_signal = SIGUSR1,
+                                                        .prepare = clear_parent_death_signal));
+        _exit(error != 0 || dprintf(STDOUT_FILENO, "%d", s.pid) < 0);
     }
     spawn_wait(&s, SPAWN_FOREVER);
     cr_expect_eq(terminating_signal((pid_t)strtol(spawn_output(&s), NULL, 10)), SIGUSR1);
+}
+
+static long count_page_faults(void)
+{
+    struct rusage usage;
+
+    getrusage(RUSAGE_THREAD, &usage);
+    return usage.ru_minflt;
+}
+
+Test(spawn, an_awaited_start_causes_no_page_faults_in_the_caller)
+{
+    enum { PAGES = 2000 };
+    size_t size = PAGES * (size_t)getpagesize();
+    char *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    cr_assert_neq(memory, MAP_FAILED);
+    madvise(memory, size, MADV_NOHUGEPAGE);
+    memset(memory, 1, size);
+    cr_assert_eq(spawn_start_and_await(&s, UNLIMITED(.argv = SHELL(":"))), 0);
+    long before = count_page_faults();
+
+    memset(memory, 2, size);
+    cr_expect_lt(count_page_faults() - before, PAGES / 2);
+    spawn_wait(&s, SPAWN_FOREVER);
+    munmap(memory, size);
+}
+
+static const char *set_flag(void *data)
+{
+    *(bool *)data = true;
+    return NULL;
+}
+
+static const char *awaited_output_of(const struct spawn_plan *plan)
+{
+    spawn_release(&s);
+    cr_assert_eq(spawn_start_and_await(&s, plan), 0);
+    spawn_wait(&s, SPAWN_FOREVER);
+    return spawn_output(&s);
+}
+
+Test(spawn, an_awaited_start_changes_nothing_in_the_caller)
+{
+    int open_before = count_descriptors();
+    char **own_environment = environ;
+    bool flag = false;
+
+    signal(SIGUSR1, SIG_IGN);
+    cr_expect_str_eq(awaited_output_of(UNLIMITED(.argv = SHELL("pwd; kill -USR1 $$"),
+                                                 .directory = "/", CAPTURED)),
+                     "/\n");
+    cr_expect_eq(s.signal, SIGUSR1);
+    cr_expect_eq(signal(SIGUSR1, SIG_DFL), SIG_IGN);
+    cr_expect_str_eq(awaited_output_of(UNLIMITED(.argv = SHELL("echo $A"),
+                                                 .environment = (char *[]){"A=1", NULL}, CAPTURED)),
+                     "1\n");
+    cr_expect_eq(environ, own_environment);
+    awaited_output_of(UNLIMITED(.argv = SHELL(":"), .prepare = set_flag, .data = &flag));
+    cr_expect(!flag);
+    cr_expect_eq(spawn_start_and_await(&s, UNLIMITED(.argv = SHELL(":"), .path = "/absent")),
+                 ENOENT);
+    cr_expect_eq(count_descriptors(), open_before);
 }
 
 static int handlers_run;
