@@ -171,6 +171,7 @@ static bool cluster_read_all(struct cluster *c, const struct value *v,
     c->maintenance.by = authorship_read(c, &r, "maintenance_by");
     c->management = (enum management)read_uint(&r, "management", MANAGEMENT_COUNT - 1);
     c->review.steps_left = (unsigned)read_uint(&r, "review_steps", GROUPS_MAX);
+    c->review.next_step = (unsigned)read_uint(&r, "review_next", GROUPS_MAX);
     c->review.since_ms = read_uint(&r, "review_ms", UINT64_MAX);
     c->epoch = read_number(&r, "epoch", 1);
     c->settings.changed_index = read_changed_index(c, &r, "changed");

@@ -16,21 +16,24 @@ void review_plan(struct cluster *c)
         return;
     if (c->review.steps_left == 0)
         c->review.since_ms = c->now_ms;
-    if (c->review.steps_left < review_step_count(c))
-        c->review.steps_left += review_step_count(c);
+    c->review.steps_left = review_step_count(c);
 }
 
 void review_run(struct cluster *c)
 {
     unsigned steps = review_step_count(c), changes = cluster_change_count(c);
+    unsigned step = c->review.next_step % steps;
+    /* A change since the last step calls for a whole new round. While that goes on, as in a long
+     * drain, quick steps would only review the same groups again and again. */
+    unsigned wait_ms = c->review.steps_left >= steps ? REVIEW_DELAY_MS : REVIEW_DELAY_MS / steps;
 
     /* If the clock was set back, the difference wraps round, and the step is due. */
-    if (c->review.steps_left == 0 || c->now_ms - c->review.since_ms < REVIEW_DELAY_MS / steps)
+    if (c->review.steps_left == 0 || c->now_ms - c->review.since_ms < wait_ms)
         return;
     c->review.steps_left--;
     c->review.since_ms = c->review.steps_left > 0 ? c->now_ms : 0;
-    changed_inputs_assume_all(c, c->review.steps_left % steps * REVIEW_GROUPS_MAX,
-                              REVIEW_GROUPS_MAX);
+    c->review.next_step = (step + 1) % steps;
+    changed_inputs_assume_all(c, step * REVIEW_GROUPS_MAX, REVIEW_GROUPS_MAX);
     rules_run(c);
     if (cluster_change_count(c) > changes)
         c->review.late_change = changes + 1;

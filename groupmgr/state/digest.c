@@ -327,6 +327,6 @@ uint64_t cluster_digest(struct cluster *c)
         mix(c->maintenance.on + mix(c->maintenance.since_ms + mix(c->maintenance.probes_until_ms)));
     d += mix(mix(c->management));
     d += mix(outcomes_digest(c));
-    d += mix(c->review.since_ms + mix(c->review.steps_left));
+    d += mix(c->review.since_ms + mix(c->review.steps_left + mix(c->review.next_step)));
     return mix(d + c->now_ms + mix(c->turned_ms));
 }

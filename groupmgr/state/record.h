@@ -278,6 +278,7 @@ struct registry {
 /* The progress of the review: groupmgr/engine/review.h. */
 struct review {
     unsigned steps_left;
+    unsigned next_step; /* Its place in the circle of all groups. */
     uint64_t since_ms; /* When the wait for the next step began; 0 if no step is left. */
     /* The first change that the review made in the last command, counted from 1; 0: none. It shows
      * a fault in the table of rules, and is no part of the state. */

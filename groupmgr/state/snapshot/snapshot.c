@@ -444,6 +444,7 @@ static void cluster_fields(const void *object, struct field_writer *w)
     authorship_write(w, "maintenance_by", c->maintenance.by);
     field_uint(w, "management", c->management);
     field_uint(w, "review_steps", c->review.steps_left);
+    field_uint(w, "review_next", c->review.next_step);
     field_uint(w, "review_ms", c->review.since_ms);
     /* COMPAT(level 2): epoch 1 is left out: older builds know none. */
     field_number(w, "epoch", c->epoch, 1);

@@ -63,22 +63,57 @@ Test(review, neither_pulses_nor_refused_calls_plan_a_review)
     world_teardown(&w);
 }
 
+static void create_groups(struct world *w, unsigned count)
+{
+    struct reply reply;
+
+    for (unsigned i = 0; i < count; i++) {
+        char name[16];
+
+        snprintf(name, sizeof name, "g%u", w->cluster->group_count);
+        cluster_apply(w->cluster, w->now_ms,
+                      &(struct command){.kind = COMMAND_GROUP_CREATE, .name = name}, &reply);
+        check_code(reply.code, 0);
+    }
+}
+
+Test(review, while_changes_go_on_it_takes_one_step_a_second_and_reaches_all_groups, .timeout = 120)
+{
+    enum { STEPS = 2, PULSE_MS = REVIEW_DELAY_MS / STEPS };
+    unsigned steps_taken = 0, reached = 0;
+    struct world w;
+
+    world_setup(&w, "A B; db");
+    create_groups(&w, REVIEW_GROUPS_MAX);
+    cr_assert(review_ends(&w));
+    for (unsigned ms = 0; ms < 4 * REVIEW_DELAY_MS; ms += PULSE_MS) {
+        unsigned step = w.cluster->review.next_step;
+
+        create_groups(&w, 1);
+        pulse_after(&w, PULSE_MS);
+        if (w.cluster->review.steps_left < STEPS) {
+            steps_taken++;
+            reached |= 1u << step;
+        }
+    }
+    cr_expect_eq(steps_taken, 4);
+    cr_expect_eq(reached, (1u << STEPS) - 1);
+
+    /* Without a further change, the rest of the round follows quickly. */
+    cr_assert(cluster_awaits_review(w.cluster));
+    pulse_after(&w, PULSE_MS);
+    cr_expect_not(cluster_awaits_review(w.cluster));
+    world_teardown(&w);
+}
+
 /* Placing that many groups takes several turns, each with a timer. */
 Test(review, it_ends_although_many_groups_find_no_node, .timeout = 120)
 {
-    struct reply reply;
     struct world w;
 
     world_setup(&w, "A B; db");
     world_do(&w, "pause B");
-    for (unsigned i = 0; i < REVIEW_GROUPS_MAX; i++) {
-        char name[16];
-
-        snprintf(name, sizeof name, "g%u", i);
-        cluster_apply(w.cluster, w.now_ms,
-                      &(struct command){.kind = COMMAND_GROUP_CREATE, .name = name}, &reply);
-        check_code(reply.code, 0);
-    }
+    create_groups(&w, REVIEW_GROUPS_MAX);
     world_do(&w, "stopped A");
     cr_assert(review_ends(&w));
     for (unsigned i = 0; i < 20; i++)
