@@ -56,18 +56,34 @@ int program_exec(const struct program *p)
     return SPAWN_NOT_RUN;
 }
 
-/* Wait for the program for `limit_ms` of real time, and report progress if `p` asks for that.
- * Returns false as soon as that time exceeds the TerminateBudget. */
-static bool wait_within_budget(const struct program *p, struct spawn *s)
+struct progress {
+    const char *text; /* NULL: announce nothing. */
+    uint64_t end_ms;  /* The end of the time limit, by driver_clock_ms(). */
+    uint64_t due_ms;  /* The next announcement, by clock_boot_ms(). */
+};
+
+/* The monitor counts the announced wait by the resource's clock. If it got the rest of the real
+ * time, it would take the driver of a starved program for hung long before the program's limit. */
+static void announce_progress_if_due(struct progress *p)
+{
+    if (p->text == NULL || clock_boot_ms() < p->due_ms)
+        return;
+    uint64_t now_ms = driver_clock_ms();
+
+    if (now_ms < p->end_ms)
+        driver_progress((uint32_t)(p->end_ms - now_ms), "%s", p->text);
+    p->due_ms = clock_boot_ms() + PROGRESS_MS;
+}
+
+/* Wait for the program for `limit_ms` of real time. Returns false as soon as that time exceeds the
+ * TerminateBudget. */
+static bool wait_within_budget(const struct program *p, struct spawn *s, struct progress *progress)
 {
     uint32_t step_ms = p->within_budget != NULL ? BUDGET_POLL_MS : PROGRESS_MS;
-    uint64_t now_ms, end_ms = clock_boot_ms() + p->limit_ms, announce_ms = 0;
+    uint64_t now_ms, end_ms = clock_boot_ms() + p->limit_ms;
 
     while ((now_ms = clock_boot_ms()) < end_ms) {
-        if (p->progress != NULL && now_ms >= announce_ms) {
-            driver_progress((uint32_t)(end_ms - now_ms), "%s", p->progress);
-            announce_ms = now_ms + PROGRESS_MS;
-        }
+        announce_progress_if_due(progress);
         if (spawn_wait(s, (uint32_t)MIN(step_ms, end_ms - now_ms)))
             return true;
         if (p->within_budget != NULL && driver_budget_ends_before(p->within_budget, end_ms))
@@ -78,11 +94,13 @@ static bool wait_within_budget(const struct program *p, struct spawn *s)
 
 /* The wait for a CPU may extend the time limit, but only while the lease lasts: afterwards the rest
  * of the TerminateBudget is planned in real time. Returns false if the program must be killed. */
-static bool wait_while_lease_lasts(struct spawn *s)
+static bool wait_while_lease_lasts(struct spawn *s, struct progress *progress)
 {
-    while (holds_lease_expiry_ms(GUARDIAN_DRIVER_HOLDS) == 0)
+    while (holds_lease_expiry_ms(GUARDIAN_DRIVER_HOLDS) == 0) {
         if (spawn_wait(s, BUDGET_POLL_MS))
             return true;
+        announce_progress_if_due(progress);
+    }
     return spawn_poll(s, 0);
 }
 
@@ -133,14 +151,15 @@ void program_run(const struct program *p, struct program_result *ret)
         .limit_ms = p->limit_ms,
         /* Without a guardian, the parent's own limit for the driver counts real time. */
         .excuses_cpu_wait = !shares_group};
+    struct progress progress = {.text = p->progress, .end_ms = driver_clock_ms() + p->limit_ms};
     off_t log_from = program_log_size();
     struct spawn s;
 
     *ret = (struct program_result){.error = spawn_start(&s, &plan), .status = -1};
     if (ret->error != 0)
         return;
-    ret->overtaken = !wait_within_budget(p, &s);
-    ret->timed_out = ret->overtaken || !wait_while_lease_lasts(&s) || s.timed_out;
+    ret->overtaken = !wait_within_budget(p, &s, &progress);
+    ret->timed_out = ret->overtaken || !wait_while_lease_lasts(&s, &progress) || s.timed_out;
     spawn_stop(&s);
     holds_record_program(GUARDIAN_DRIVER_HOLDS, 0);
     ret->error = s.error;

@@ -8,10 +8,48 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "base/os/spawn.h"
+#include "resources/driver/driver.h"
 #include "resources/driver/program.h"
 #include "resources/guardian/guardian.h"
 #include "resources/holds/holds.h"
 #include "tests/unit/resources/world.h"
+
+/* A node in virtual time, on which the resource's clock counts a tenth of the real time. */
+static struct {
+    uint64_t limit_ms; /* 0: the test runs in real time. */
+    uint64_t real_ms;
+    uint64_t announced_ms, announced_end_ms; /* The last progress, by the resource's clock. */
+} starved;
+
+static uint64_t real_clock_ms(void)
+{
+    return starved.limit_ms != 0 ? starved.real_ms : clock_boot_ms();
+}
+
+static uint64_t counted_clock_ms(void)
+{
+    return starved.limit_ms != 0 ? starved.real_ms / LIMIT_CLOCK_STRETCH_MAX : driver_clock_ms();
+}
+
+static void note_progress(uint32_t wait_ms)
+{
+    starved.announced_ms = counted_clock_ms();
+    starved.announced_end_ms = starved.announced_ms + wait_ms;
+}
+
+static bool wait_for_child(struct spawn *s, uint32_t wait_ms)
+{
+    starved.real_ms += wait_ms;
+    return starved.limit_ms != 0 ? counted_clock_ms() >= starved.limit_ms : spawn_wait(s, wait_ms);
+}
+
+#define clock_boot_ms() real_clock_ms()
+#define driver_clock_ms() counted_clock_ms()
+#define driver_progress(wait_ms, ...) note_progress(wait_ms)
+#define spawn_wait(s, wait_ms) wait_for_child(s, wait_ms)
+#include "resources/driver/program.c" /* NOLINT(bugprone-suspicious-include) */
 
 static struct arena arena;
 
@@ -112,4 +150,18 @@ Test(program, gets_no_time_for_a_stall_after_the_lease_has_expired)
         _exit(strcmp(run(script, 1000, &r), "timed out") != 0);
     }
     cr_expect(wait(&status) > 0 && status == 0);
+}
+
+/* Otherwise the monitor would take the driver for hung, or PendingTimeout would expire. */
+Test(program, announces_its_whole_limit_while_it_waits_for_a_cpu)
+{
+    struct program_result r;
+
+    starved.limit_ms = UINT64_C(5) * PROGRESS_MS;
+    program_run(&(struct program){.argv = (const char *const[]){"true", NULL},
+                                  .limit_ms = (uint32_t)starved.limit_ms,
+                                  .progress = "a slow start"},
+                &r);
+    cr_expect_eq(starved.announced_end_ms, starved.limit_ms);
+    cr_expect_geq(starved.announced_ms, starved.limit_ms - PROGRESS_MS);
 }
