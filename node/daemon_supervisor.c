@@ -114,7 +114,6 @@ int supervise(int (*worker)(void *data), void (*before_retry)(void *data), void 
 
     watched_signals(&set);
     sigprocmask(SIG_BLOCK, &set, NULL);
-    signal(SIGCHLD, SIG_DFL); /* With SIGCHLD ignored, the end of a child would not be reported. */
     for (;;) {
         uint64_t started = clock_boot_ms();
         struct spawn child;

@@ -27,7 +27,6 @@ enum {
 static bool fork_and_wait(struct spawn *child)
 {
     fflush(NULL);
-    signal(SIGCHLD, SIG_DFL);
     if (spawn_fork(child, &(struct spawn_plan){.limit_ms = SPAWN_FOREVER}))
         return true;
     if (spawn_wait(child, SPAWN_FOREVER) && child->error != 0)

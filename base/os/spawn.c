@@ -231,6 +231,15 @@ static bool open_stream(struct spawn *s, int which, int kind, int *ret_end)
     return *ret_end >= 0 && (*own < 0 || watch(s, which));
 }
 
+/* An ignored SIGCHLD is inherited across exec, and makes the kernel reap each child at once. */
+static void stop_ignoring_sigchld(void)
+{
+    struct sigaction action;
+
+    if (sigaction(SIGCHLD, NULL, &action) == 0 && action.sa_handler == SIG_IGN)
+        signal(SIGCHLD, SIG_DFL);
+}
+
 /* Returns the descriptor of the report's pipe in the child, and -1 in the parent. */
 static int start_child(struct spawn *s, const struct spawn_plan *plan, bool shares_memory)
 {
@@ -252,6 +261,7 @@ static int start_child(struct spawn *s, const struct spawn_plan *plan, bool shar
 
     for (int i = 0; is_ready && i <= REPORT; i++)
         is_ready = open_stream(s, i, kinds[i], &ends[i]);
+    stop_ignoring_sigchld();
     sigfillset(&all); /* A program's child must run none of the caller's signal handlers. */
     pthread_sigmask(SIG_SETMASK, &all, &before);
     if (!is_ready)

@@ -8,7 +8,7 @@
  *
  * Invariant: no signal reaches an unrelated process that has got the child's id. It holds because
  * the kernel keeps that id until the child is reaped, and `pid` is cleared at that moment. So other
- * code must not reap the child, and SIGCHLD must not be ignored.
+ * code must not reap the child. If SIGCHLD is ignored, the start gives it its default action.
  *
  * Any thread, but one at a time for each child. */
 #ifndef HOLDFAST_BASE_OS_SPAWN_H

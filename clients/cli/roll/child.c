@@ -182,7 +182,6 @@ static bool start_child(struct roll *r, const struct value *node)
 
     if (words == NULL)
         return false;
-    signal(SIGCHLD, SIG_DFL); /* An ignored SIGCHLD would lose the exit status. */
     if (spawn_fork(&p->child, &plan)) {
         setenv("HOLDFAST_ROLL_NODE", value_text(node, "name"), 1);
         setenv("HOLDFAST_ROLL_ADDRESS", node_host(&r->poll, node), 1);

@@ -509,7 +509,6 @@ static int run_command_under_lock(struct held_lock *h)
     sigemptyset(&signals);
     for (size_t i = 0; i < sizeof awaited / sizeof awaited[0]; i++)
         sigaddset(&signals, awaited[i]);
-    signal(SIGCHLD, SIG_DFL); /* An ignored SIGCHLD would lose the exit status. */
     sigprocmask(SIG_BLOCK, &signals, &before);
     cli->deadline_ms = 0;
     cli->timeout_ms = RENEW_MS;

@@ -293,6 +293,13 @@ Test(spawn, an_awaited_start_changes_nothing_in_the_caller)
     cr_expect_eq(count_descriptors(), open_before);
 }
 
+/* As when an init or a script that ignores SIGCHLD has started this program. */
+Test(spawn, an_inherited_ignoring_of_sigchld_loses_no_status)
+{
+    signal(SIGCHLD, SIG_IGN);
+    cr_expect_str_eq(failure_of(UNLIMITED(.argv = SHELL("exit 3"))), "exited with status 3");
+}
+
 static int handlers_run;
 
 static void on_fork(void)
