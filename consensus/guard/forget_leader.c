@@ -36,10 +36,12 @@ bool leader_contact_is_overdue(const struct forget_leader *s, const struct raft 
            now_ms - s->heard_ms >= 2 * (uint64_t)raft->election_timeout;
 }
 
-void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request)
+bool forget_leader_if_candidate(struct raft *raft, const struct raft_message *request)
 {
-    if (raft->state == RAFT_FOLLOWER &&
-        raft->follower_state.current_leader.id == request->server_id &&
-        request->request_vote.term > raft->current_term)
-        clear_leader(raft);
+    if (raft->state != RAFT_FOLLOWER ||
+        raft->follower_state.current_leader.id != request->server_id ||
+        request->request_vote.term <= raft->current_term)
+        return false;
+    clear_leader(raft);
+    return true;
 }

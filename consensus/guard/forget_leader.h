@@ -40,7 +40,7 @@ void forget_leader_if_silent(const struct forget_leader *s, struct raft *raft, b
 bool leader_contact_is_overdue(const struct forget_leader *s, const struct raft *raft,
                                uint64_t now_ms);
 /* Clear the leader if it is the sender of `request`, a RequestVote of a later term. Call it before
- * raft is given the request. */
-void forget_leader_if_candidate(struct raft *raft, const struct raft_message *request);
+ * raft is given the request. Returns whether it has cleared the leader. */
+bool forget_leader_if_candidate(struct raft *raft, const struct raft_message *request);
 
 #endif

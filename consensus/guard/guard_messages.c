@@ -211,7 +211,8 @@ static void recv_vote_request(struct guard *g, struct raft_io *io, struct raft_m
     for (unsigned i = 0; i < c->n; i++)
         if (c->servers[i].id == ((struct raft *)io->data)->id)
             self = &c->servers[i];
-    forget_leader_if_candidate(io->data, message);
+    if (forget_leader_if_candidate(io->data, message))
+        pace_on_step_down(&g->pace, io->data);
     int role = self != NULL ? self->role : RAFT_VOTER;
     if (self != NULL)
         self->role = RAFT_VOTER;

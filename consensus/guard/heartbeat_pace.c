@@ -65,12 +65,8 @@ static void await_answers(struct heartbeat_pace *p, const struct raft *raft)
 
 void pace_before_tick(struct heartbeat_pace *p, const struct raft *raft, raft_time now_ms)
 {
-    raft_time usual_ms = p->ticked_ms + raft->heartbeat_timeout;
     bool rests = is_resting(p, raft) && raft->configuration.n <= PACE_SERVERS_MAX;
 
-    p->slept_ms = 0;
-    if (may_sleep(p) && now_ms > usual_ms)
-        p->slept_ms = (unsigned)MIN(now_ms - usual_ms, p->announced_ms);
     if (p->counts_answers && p->awaited_count > 0)
         p->calm_ms = now_ms + PACE_CALM_MS;
     p->announced_ms = rests ? choose_delay_ms(p, raft, now_ms) : 0;
@@ -79,14 +75,6 @@ void pace_before_tick(struct heartbeat_pace *p, const struct raft *raft, raft_ti
         await_answers(p, raft);
     p->ticked_ms = now_ms;
     p->expected_ms = 0;
-}
-
-/* The tick has seen the answers, and has restarted libraft's count. The new start is still later
- * than those answers, which came within h. So the next tick does not count them again. */
-void pace_after_tick(const struct heartbeat_pace *p, struct raft *raft)
-{
-    if (raft->state == RAFT_LEADER && raft->election_timer_start >= p->ticked_ms)
-        raft->election_timer_start -= p->slept_ms;
 }
 
 void pace_mark_heartbeat(const struct heartbeat_pace *p, struct raft_append_entries *heartbeat)
@@ -112,16 +100,6 @@ bool pace_on_answer(struct heartbeat_pace *p, const struct raft *raft,
     return false;
 }
 
-static raft_time get_next_tick_of_leader(const struct heartbeat_pace *p, const struct raft *raft)
-{
-    raft_time usual_ms = p->ticked_ms + raft->heartbeat_timeout;
-    raft_time step_down_ms = raft->election_timer_start + raft->election_timeout;
-
-    if (may_sleep(p) && is_resting(p, raft))
-        return usual_ms + p->announced_ms;
-    return step_down_ms > p->ticked_ms ? MIN(usual_ms, step_down_ms) : usual_ms;
-}
-
 /* ----------------------------------------------------------------- as follower */
 
 void pace_mark_answer(const struct raft *raft, struct raft_append_entries_result *answer)
@@ -138,6 +116,17 @@ void pace_on_entries(struct heartbeat_pace *p, const struct raft *raft,
         return;
     p->expected_ms = MIN((unsigned)a->version * STEP_MS, get_longest_delay_ms(raft));
     p->heard_ms = raft->election_timer_start;
+    if (p->expected_ms == 0)
+        return;
+    p->last_delay_ms = p->expected_ms;
+    p->last_delay_heard_ms = p->heard_ms;
+}
+
+/* The sleep, the leader's timeout and the ticks around them take less than three timeouts. */
+void pace_on_step_down(const struct heartbeat_pace *p, struct raft *raft)
+{
+    if (raft->election_timer_start < p->last_delay_heard_ms + 3 * (raft_time)raft->election_timeout)
+        raft->election_timer_start -= MIN(p->last_delay_ms, raft->election_timer_start);
 }
 
 bool pace_expects_delay(const struct heartbeat_pace *p, const struct raft *raft)
@@ -162,8 +151,8 @@ static raft_time get_delayed_timeout_ms(const struct heartbeat_pace *p, const st
 raft_time pace_get_next_tick(const struct heartbeat_pace *p, const struct raft *raft,
                              bool may_stand)
 {
-    if (raft->state == RAFT_LEADER)
-        return get_next_tick_of_leader(p, raft);
+    if (is_resting(p, raft) && may_sleep(p))
+        return p->ticked_ms + raft->heartbeat_timeout + p->announced_ms;
     if (pace_expects_delay(p, raft))
         return p->heard_ms + get_delayed_timeout_ms(p, raft, may_stand);
     return p->ticked_ms + raft->heartbeat_timeout;

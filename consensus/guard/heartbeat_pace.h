@@ -15,10 +15,11 @@
  * A leader dies on average d / 2 longer after its last heartbeat, and the timeouts grow by d / 2 on
  * average. So a dead leader is noticed no later, neither at worst nor on average.
  *
- * Invariant: a leader steps down at most T + h after the last heartbeat that a majority has
- * answered, as always. libraft counts T from the tick that sees the answers, so the time that the
- * leader has slept is deducted from that count. The price is that a majority has only T - d to
- * answer the first heartbeat after a sleep.
+ * Invariant: a majority has T to answer a heartbeat before its leader steps down, as always. So a
+ * leader that hears no answers any more steps down up to d later than usual. If its heartbeats
+ * still arrive, the followers' timeouts begin later by as much. But then its request for pre-votes
+ * arrives too (election_round.h), and each follower deducts d from its timeout. So such a leader is
+ * replaced no later either.
  *
  * Raft's safety depends on none of these times, and neither do leases and reads.
  *
@@ -46,12 +47,13 @@ struct heartbeat_pace {
     unsigned awaited_count;
     unsigned accepted_ms;  /* The longest delay that all those answers accept. */
     unsigned announced_ms; /* The delay that the last tick has announced. */
-    unsigned slept_ms;     /* The part of the former delay that had passed by that tick. */
     raft_time calm_ms;     /* Nothing is announced before this time. */
 
     /* As follower. */
-    unsigned expected_ms; /* The delay that the leader's last message has announced, */
-    raft_time heard_ms;   /* and when that message came. */
+    unsigned expected_ms;          /* The delay that the leader's last message has announced, */
+    raft_time heard_ms;            /* and when that message came. */
+    unsigned last_delay_ms;        /* The last delay that any message has announced, */
+    raft_time last_delay_heard_ms; /* and when that message came. */
 };
 
 /* Let this leader's heartbeats come at the multiples of `period_ms`, or as seldom as the delay
@@ -62,9 +64,8 @@ void pace_begin_rest(struct heartbeat_pace *p, const struct raft *raft, unsigned
  * this server would stand for election. */
 raft_time pace_get_next_tick(const struct heartbeat_pace *p, const struct raft *raft,
                              bool may_stand);
-/* Call these around each tick. Call the first one also for a tick that libraft is not given. */
+/* Call this before each tick, also before one that libraft is not given. */
 void pace_before_tick(struct heartbeat_pace *p, const struct raft *raft, raft_time now_ms);
-void pace_after_tick(const struct heartbeat_pace *p, struct raft *raft);
 
 /* Write the announcement into a heartbeat of the present tick. */
 void pace_mark_heartbeat(const struct heartbeat_pace *p, struct raft_append_entries *heartbeat);
@@ -74,6 +75,8 @@ void pace_mark_answer(const struct raft *raft, struct raft_append_entries_result
 /* Note an AppendEntries, after libraft has handled it. Only its numbers are read. */
 void pace_on_entries(struct heartbeat_pace *p, const struct raft *raft,
                      const struct raft_message *message);
+/* Shorten this follower's timeout if its leader, which has just stepped down, has slept lately. */
+void pace_on_step_down(const struct heartbeat_pace *p, struct raft *raft);
 /* Note a follower's answer. Returns true if it was the last one that a resting leader awaited. */
 bool pace_on_answer(struct heartbeat_pace *p, const struct raft *raft,
                     const struct raft_message *message, raft_time now_ms);

@@ -108,7 +108,6 @@ void guard_tick(struct raft_io *io)
     g->tick(io);
     raft_set_heartbeat_timeout(r, heartbeat_ms);
     g->ticking = NULL;
-    pace_after_tick(&g->pace, r);
     record_time_if_log_is_idle(g, r);
     if (!tick.wants_snapshot || raft_state(r) != RAFT_LEADER)
         return;

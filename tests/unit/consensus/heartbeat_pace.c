@@ -34,15 +34,13 @@ static raft_time next_tick(const struct server *s)
     return pace_get_next_tick(&s->pace, &s->raft, true);
 }
 
-/* Tick a leader whose majority has answered its last tick. Returns its heartbeat. */
+/* Tick a leader. Returns its heartbeat. */
 static struct raft_message tick(struct server *leader, raft_time now_ms)
 {
     struct raft_message m = {.type = RAFT_APPEND_ENTRIES, .append_entries.term = TERM};
 
     pace_before_tick(&leader->pace, &leader->raft, now_ms);
-    leader->raft.election_timer_start = now_ms;
     pace_mark_heartbeat(&leader->pace, &m.append_entries);
-    pace_after_tick(&leader->pace, &leader->raft);
     return m;
 }
 
@@ -145,27 +143,22 @@ Test(heartbeat_pace, an_entry_a_term_a_handover_or_a_promotion_ends_the_sleep)
     }
 }
 
-Test(heartbeat_pace, a_leader_that_is_cut_off_steps_down_as_soon_as_usual)
+Test(heartbeat_pace, a_follower_makes_up_for_the_sleep_of_a_leader_that_has_stepped_down)
 {
     struct server leader = sleeping_leader();
-    raft_time answered_ms = leader.pace.ticked_ms, now_ms = next_tick(&leader);
+    struct raft_message heartbeat = tick(&leader, next_tick(&leader));
 
-    tick(&leader, now_ms);
-    while (now_ms - leader.raft.election_timer_start < T) { /* As in libraft's timeoutLeader(). */
-        now_ms = next_tick(&leader);
-        pace_before_tick(&leader.pace, &leader.raft, now_ms);
-        pace_after_tick(&leader.pace, &leader.raft);
+    for (unsigned is_long_ago = 0; is_long_ago < 2; is_long_ago++) {
+        struct server follower = server_new(2, T);
+        raft_time last_ms = START + (is_long_ago ? 3 * T : PERIOD + T);
+
+        hear(&follower, &heartbeat, T);
+        follower.raft.election_timer_start = last_ms;
+        pace_on_entries(&follower.pace, &follower.raft,
+                        &(struct raft_message){.append_entries.term = TERM});
+        pace_on_step_down(&follower.pace, &follower.raft);
+        cr_assert_eq(follower.raft.election_timer_start, last_ms - (is_long_ago ? 0 : DELAY));
     }
-    cr_assert_eq(now_ms, answered_ms + H + T, "the leader stepped down at another time");
-}
-
-Test(heartbeat_pace, a_stall_of_the_leader_does_not_count_against_its_followers)
-{
-    struct server leader = sleeping_leader();
-    raft_time now_ms = next_tick(&leader) + 1000;
-
-    tick(&leader, now_ms);
-    cr_assert_eq(leader.raft.election_timer_start, now_ms - DELAY);
 }
 
 Test(heartbeat_pace, a_follower_is_as_patient_as_usual_and_notices_a_dead_leader_no_later)
