@@ -22,6 +22,15 @@ PREFIX  ?= /usr/local
 PKG_CONFIG ?= pkg-config
 export CC PKG_CONFIG
 
+# In a fresh tree, `make run` and `make test` compile without the optimizer, in half the time. Every
+# other goal compiles again with it, and these two then keep using those objects.
+BUILT_WITH := $(file <$(BUILD)/flags)
+ifeq ($(filter-out run test,$(or $(MAKECMDGOALS),all))$(filter-out unoptimized,$(firstword $(BUILT_WITH))),)
+ifeq ($(origin CFLAGS),undefined)
+export UNOPTIMIZED ?= unoptimized
+endif
+endif
+
 OWN_CPPFLAGS := -I. -D_GNU_SOURCE
 OWN_CFLAGS   := -std=gnu11 -pthread -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
     -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes \
@@ -41,7 +50,11 @@ else ifeq ($(MODE),valgrind)
 CFLAGS       ?= -g -O1
 else
 # -g1 gives backtraces their lines. Full debug information would take a sixth longer to compile.
-CFLAGS       ?= -g1 -O2
+CFLAGS       ?= -g1 $(if $(UNOPTIMIZED),-O0,-O2)
+ifneq ($(UNOPTIMIZED),)
+# The tests spend most of their time in this code.
+$(BUILD)/base/%.o $(BUILD)/groupmgr/%.o: LAST += -O1
+endif
 OWN_CFLAGS   += -fstack-protector-strong
 OWN_LDFLAGS  += -Wl,-z,relro,-z,now
 # _FORTIFY_SOURCE needs the optimizer, and a distribution may set a level of its own.
@@ -127,10 +140,11 @@ all:
 	@+$(SUBMAKE) build faults-build manuals
 
 # Objects are compiled again when the compiler or its flags change. Installing takes what was built,
-# since `sudo make install` and packagers' tools often lack the variables of the build.
-FLAGS := $(strip $(CC) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS) $(LDLIBS))
-ifeq ($(filter install%,$(MAKECMDGOALS)),)
-ifneq ($(file <$(BUILD)/flags),$(FLAGS))
+# since `sudo make install` and packagers' tools often lack the variables of the build, but never
+# the unoptimized objects of `make run`.
+FLAGS := $(strip $(UNOPTIMIZED) $(CC) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS) $(LDLIBS))
+ifeq ($(and $(filter install%,$(MAKECMDGOALS)),$(filter-out unoptimized,$(firstword $(BUILT_WITH)))),)
+ifneq ($(BUILT_WITH),$(FLAGS))
 .PHONY: $(BUILD)/flags
 endif
 endif

@@ -9,7 +9,7 @@ import pytest
 from paths import TOP
 
 CALLERS = ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "CC", "CFLAGS", "CPPFLAGS", "LDFLAGS", "WERROR",
-           "MODE")
+           "MODE", "UNOPTIMIZED")
 
 
 def run(*command, cwd=TOP, **variables):
@@ -55,6 +55,23 @@ def test_other_flags_compile_again_but_not_for_installing(tmp_path):
     assert not compiles("CFLAGS=-O1 -DQUOTED='\"a b\"'")
     assert not compiles("install-docs", f"DESTDIR={tmp_path}/stage")
     assert compiles()
+
+
+def test_only_a_first_run_or_test_is_unoptimized(tmp_path):
+    # Each goal builds just one file, in another make, as its real recipe would.
+    (tmp_path / "goals.mk").write_text(
+        "run test:\n\t$(MAKE) $(BUILD)/api/calls.o\ninstall-one: $(BUILD)/api/calls.o\n")
+
+    def flags_after(goal, **variables):
+        done = run("make", "-f", "Makefile", "-f", tmp_path / "goals.mk", "--old-file=demo-deps",
+                   f"BUILD={tmp_path}", goal, **variables)
+        assert done.returncode == 0, done.stderr
+        return (tmp_path / "flags").read_text().split()[-1]
+
+    assert [flags_after(goal) for goal in ("run", "test", "install-one", "test")] == [
+        "-O0", "-O0", "-O2", "-O2"]
+    (tmp_path / "flags").unlink()
+    assert flags_after("test", CFLAGS="-O3") == "-O3"
 
 
 @pytest.fixture(name="lacking")
