@@ -148,7 +148,8 @@ void tool_start(struct instance *in, struct tool *t, const char *const *argv)
     struct node *n = world.current;
     struct program *p = find_program(0);
 
-    *p = (struct program){.pid = t->pid = ++world.last_pid, .name = argv[0]};
+    *p = (struct program){.pid = t->child.pid = ++world.last_pid, .name = argv[0]};
+    t->is_pending = true;
     if (strcmp(p->name, "/bin/sh") == 0) {
         start_shell(in, p, argv);
         return;
@@ -167,11 +168,10 @@ void tool_start(struct instance *in, struct tool *t, const char *const *argv)
     }
 }
 
-bool tool_exited(struct instance *in, struct tool *t, uint32_t wait_ms, struct tool_result *ret)
+bool tool_exited(struct instance *in, struct tool *t, struct tool_result *ret)
 {
-    const struct program *p = find_program(t->pid);
+    const struct program *p = find_program(t->child.pid);
 
-    (void)wait_ms;
     *ret = (struct tool_result){.output = ""};
     if (is_shell(p) ? !p->has_ended : lasts(p->end_ms))
         return false;
@@ -187,17 +187,18 @@ struct tool_result tool_run(struct instance *in, const char *const *argv, uint32
     struct tool_result result;
     struct tool t;
 
+    (void)limit_ms;
     tool_start(in, &t, argv);
-    while (!tool_exited(in, &t, limit_ms, &result))
+    while (!tool_exited(in, &t, &result))
         process_sleep(TICK_MS);
     return result;
 }
 
 void tool_kill(struct tool *t)
 {
-    if (t->pid != 0)
-        find_program(t->pid)->pid = 0;
-    t->pid = 0;
+    if (t->is_pending)
+        find_program(t->child.pid)->pid = 0;
+    t->is_pending = false;
 }
 
 const char *tool_error_line(struct instance *in, const char *output)
