@@ -6,9 +6,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/memory.h"
+
+/* A file `status` lists up to 65,536 supplementary groups before the numbers that are read here. */
+enum { STATUS_BYTES_MAX = 1 << 20, PATH_BYTES = 64 };
 
 bool thread_times_parse(const char *text, struct thread_times *ret)
 {
@@ -42,13 +46,19 @@ static void add_thread(struct cpu_wait_sample *s, pid_t pid, pid_t tid, unsigned
     s->threads[s->count++] = (struct cpu_wait_thread){.pid = pid, .tid = tid, .root = root};
 }
 
+static const char *thread_file_path(const struct cpu_wait_thread *t, const char *name,
+                                    char ret[PATH_BYTES])
+{
+    snprintf(ret, PATH_BYTES, "/proc/%d/task/%d/%s", (int)t->pid, (int)t->tid, name);
+    return ret;
+}
+
 static bool read_thread_file(const struct cpu_wait_thread *t, const char *name, char *text,
                              size_t size)
 {
-    char path[64];
+    char path[PATH_BYTES];
 
-    snprintf(path, sizeof path, "/proc/%d/task/%d/%s", (int)t->pid, (int)t->tid, name);
-    return file_read_prefix(path, text, size) > 0;
+    return file_read_prefix(thread_file_path(t, name, path), text, size) > 0;
 }
 
 static uint64_t status_number(const char *status, const char *key)
@@ -56,6 +66,23 @@ static uint64_t status_number(const char *status, const char *key)
     const char *line = strstr(status, key);
 
     return line != NULL ? strtoull(line + strlen(key), NULL, 10) : 0;
+}
+
+/* Fill in the state and the sleeps of `t`. Returns the number of threads of its process, or 0. */
+static uint64_t read_status(struct cpu_wait_thread *t)
+{
+    struct bytes status = BYTES_INIT;
+    char path[PATH_BYTES];
+
+    file_load(thread_file_path(t, "status", path), 0, STATUS_BYTES_MAX, &status);
+    bytes_append(&status, "", 1);
+    const char *text = (const char *)status.data;
+    uint64_t thread_count = status_number(text, "\nThreads:");
+
+    t->is_runnable = strstr(text, "\nState:\tR") != NULL;
+    t->sleeps = status_number(text, "\nvoluntary_ctxt_switches:");
+    bytes_release(&status);
+    return thread_count;
 }
 
 static void add_other_threads(struct cpu_wait_sample *s, const struct cpu_wait_thread *main_thread)
@@ -91,15 +118,14 @@ static void add_children(struct cpu_wait_sample *s, const struct cpu_wait_thread
 static void read_thread(struct cpu_wait_sample *s, size_t index)
 {
     struct cpu_wait_thread t = s->threads[index];
-    char text[4096];
+    uint64_t thread_count;
+    char text[128];
 
     if (!read_thread_file(&t, "schedstat", text, sizeof text) ||
-        !thread_times_parse(text, &t.times) || !read_thread_file(&t, "status", text, sizeof text))
+        !thread_times_parse(text, &t.times) || (thread_count = read_status(&t)) == 0)
         return; /* The thread has exited. */
-    t.is_runnable = strstr(text, "\nState:\tR") != NULL;
-    t.sleeps = status_number(text, "\nvoluntary_ctxt_switches:");
     s->threads[index] = t;
-    if (t.tid == t.pid && status_number(text, "\nThreads:") > 1)
+    if (t.tid == t.pid && thread_count > 1)
         add_other_threads(s, &t);
     add_children(s, &t);
 }

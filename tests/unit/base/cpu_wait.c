@@ -2,6 +2,7 @@
 #include "base/os/cpu_wait.h"
 
 #include <criterion/criterion.h>
+#include <grp.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -127,6 +128,33 @@ Test(cpu_wait, a_sample_in_slices_finds_the_children_of_all_threads_once)
     cr_assert_eq(slices, m.now.count);
     kill(child, SIGKILL);
     waitpid(child, NULL, 0);
+    cpu_wait_release(&m);
+}
+
+static void *sleep_for_ever(void *unused)
+{
+    pause();
+    return unused;
+}
+
+/* As for an account of a directory service. */
+Test(cpu_wait, many_groups_hide_neither_the_threads_nor_the_sleeps)
+{
+    enum { GROUPS = 1000 };
+    struct cpu_wait_meter m = {0};
+    gid_t groups[GROUPS];
+    pthread_t thread;
+
+    for (unsigned i = 0; i < GROUPS; i++)
+        groups[i] = 10000 + i;
+    if (setgroups(GROUPS, groups) != 0)
+        cr_skip_test("a change of groups needs root");
+    cr_assert_eq(pthread_create(&thread, NULL, sleep_for_ever, NULL), 0);
+    usleep(10000);
+    cpu_wait_begin_sample(&m, (pid_t[]){getpid()}, 1);
+    cr_assert(cpu_wait_continue_sample(&m, CPU_WAIT_THREADS_MAX));
+    cr_expect_geq(m.now.count, 2);
+    cr_expect_gt(m.now.threads[0].sleeps, 0);
     cpu_wait_release(&m);
 }
 
