@@ -26,9 +26,13 @@ export CC PKG_CONFIG
 # other goal compiles again with it, and these two then keep using those objects.
 BUILT_WITH := $(file <$(BUILD)/flags)
 ifeq ($(filter-out run test,$(or $(MAKECMDGOALS),all))$(filter-out unoptimized,$(firstword $(BUILT_WITH))),)
-ifeq ($(origin CFLAGS),undefined)
+ifeq ($(MODE) $(origin CFLAGS),release undefined)
 export UNOPTIMIZED ?= unoptimized
 endif
+endif
+# The other modes have flags of their own, also when `make test` builds them.
+ifneq ($(MODE),release)
+override UNOPTIMIZED :=
 endif
 
 OWN_CPPFLAGS := -I. -D_GNU_SOURCE

@@ -74,6 +74,20 @@ def test_only_a_first_run_or_test_is_unoptimized(tmp_path):
     assert flags_after("test", CFLAGS="-O3") == "-O3"
 
 
+def test_other_modes_neither_cause_nor_get_an_unoptimized_build(tmp_path):
+    (tmp_path / "goals.mk").write_text(
+        f"test:\n\t$(MAKE) MODE=$(INNER) BUILD={tmp_path}/$(INNER) {tmp_path}/$(INNER)/flags\n")
+
+    def flags_of(inner, outer):
+        done = run("make", "-f", "Makefile", "-f", tmp_path / "goals.mk", f"MODE={outer}",
+                   f"BUILD={tmp_path}/fresh", f"INNER={inner}", "test")
+        assert done.returncode == 0, done.stderr
+        return (tmp_path / inner / "flags").read_text().split()
+
+    assert flags_of("release", outer="debug") == ["cc", "-g1", "-O2"]
+    assert flags_of("debug", outer="release") == ["cc", "-g1", "-O1"]
+
+
 @pytest.fixture(name="lacking")
 def machine_without_libraries(tmp_path):
     """The variables for a machine on which pkg-config finds nothing, and apt notes its calls."""
