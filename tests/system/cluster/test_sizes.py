@@ -8,6 +8,7 @@ import pytest
 
 import harness
 import machines
+import optimized
 
 GROUPS, EACH = 30, 5
 
@@ -92,6 +93,7 @@ def test_the_command_shows_and_completes_all(cluster):
     assert len(cluster.json("n1", "resource", "list")) == GROUPS * EACH
 
 
+@pytest.mark.skipif(optimized.is_lacking(), reason=optimized.WHY_NOT)
 def test_a_small_cluster_passes_the_large_ones_check():
     lease = ["--lease-ms", str(harness.ROOMY_LEASE_MS)] if harness.ROOMY_LEASE_MS else []
     real = ["--real-every", "0" if machines.why_not() else "50"]  # Floating IPs need a namespace.

@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 
 import pytest
 from paths import TOP
@@ -86,6 +87,36 @@ def test_other_modes_neither_cause_nor_get_an_unoptimized_build(tmp_path):
 
     assert flags_of("release", outer="debug") == ["cc", "-g1", "-O2"]
     assert flags_of("debug", outer="release") == ["cc", "-g1", "-O1"]
+
+
+def test_the_benchmarks_refuse_unoptimized_programs(tmp_path):
+    for directory in "tests/bench", "tests/lib":
+        shutil.copytree(TOP / directory, tmp_path / directory)
+    for entry in [*TOP.iterdir(), *(TOP / "tests").iterdir()]:
+        link = tmp_path / entry.relative_to(TOP)
+        if entry.name != "build" and not link.exists():
+            link.symlink_to(entry)
+    daemon = tmp_path / "build/release/holdfastd"
+    daemon.parent.mkdir(parents=True)
+    (tmp_path / "main.c").write_text("int main(void) { return 1; }\n")
+    assert run("cc", "-c", "main.c", cwd=tmp_path).returncode == 0
+    (daemon.parent / "node").mkdir()
+    main = (tmp_path / "main.o").rename(daemon.parent / "node/main.o")
+
+    def link_daemon(*words):
+        daemon.unlink(missing_ok=True)
+        done = run("make", f"BUILD={daemon.parent}", "DAEMON=", f"--old-file={main}", *words,
+                   daemon)
+        assert done.returncode == 0, done.stderr
+
+    link_daemon()
+    assert run(sys.executable, "-Bc", "import optimized; optimized.require()",
+               cwd=tmp_path / "tests/lib").returncode == 0
+    link_daemon("UNOPTIMIZED=unoptimized")
+    for benchmark in (tmp_path / "tests/bench").glob("bench*"):
+        if benchmark.name not in ("bench.mk", "bench-first-result"):  # That one builds in clones.
+            done = run(benchmark)
+            assert done.returncode == 1 and "without the optimizer" in done.stderr, benchmark
 
 
 @pytest.fixture(name="lacking")
