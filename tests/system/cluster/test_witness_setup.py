@@ -128,6 +128,7 @@ def test_a_store_whose_condition_is_not_atomic_is_refused(pair: Cluster) -> None
         assert "let both nodes create the same object" in refusal_of(pair, *bucket.arguments)
 
 
+@pytest.mark.long
 @pytest.mark.skipif(bool(witness_stores.why_not("rclone")), reason=witness_stores.why_not("rclone"))
 def test_rclone_is_refused(pair: Cluster) -> None:
     with witness_stores.rclone() as bucket:
