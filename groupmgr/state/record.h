@@ -119,9 +119,9 @@ struct group_record {
     struct announcement announced;
     struct inherited_stop inherited;
     struct move_check *move_check; /* move_check_state.h; usually NULL. */
-    bool awaits_lost_dependent; /* rules/calls/unconfirmed.h */
-    bool drained_online;        /* It was online when the drain of `drained_from` moved it. */
-    bool must_not_preempt;      /* state/access/preemption_ban.h */
+    bool awaits_lost_dependent;    /* rules/calls/unconfirmed.h */
+    bool drained_online;           /* It was online when the drain of `drained_from` moved it. */
+    bool must_not_preempt;         /* state/access/preemption_ban.h */
     uint64_t interrupted; /* Index of its last stop for a provider or by preemption; 0: none. */
     unsigned set_undo;    /* Of a member: `persistent_online` before its set's call, as a former. */
     bool awaits_successor; /* Of a spare with Priority 0: its set may start one member for it. */
@@ -164,10 +164,10 @@ struct resource_record {
     unsigned state_path_count;
     char **state_paths; /* See groupmgr/state_paths.h. */
     char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
-    uint64_t last_run;                   /* See resource_last_run_number(). */
+    uint64_t last_run;  /* See resource_last_run_number(). */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
-    struct role *role; /* role.h; NULL unless it takes part in steps. */
+    struct role *role;           /* role.h; NULL unless it takes part in steps. */
     struct held_guest *held;     /* groupmgr/held_guest.h; NULL unless it is a held guest. */
     struct guest_use *guest_use; /* guest_use.h; NULL unless a driver has reported it. */
     struct timer restart, retry, unlock;
@@ -279,7 +279,7 @@ struct registry {
 struct review {
     unsigned steps_left;
     unsigned next_step; /* Its place in the circle of all groups. */
-    uint64_t since_ms; /* When the wait for the next step began; 0 if no step is left. */
+    uint64_t since_ms;  /* When the wait for the next step began; 0 if no step is left. */
     /* The first change that the review made in the last command, counted from 1; 0: none. It shows
      * a fault in the table of rules, and is no part of the state. */
     unsigned late_change;
