@@ -107,26 +107,55 @@ void pace_mark_answer(const struct raft *raft, struct raft_append_entries_result
     answer->features |= (unsigned short)(get_longest_delay_ms(raft) / STEP_MS << CHAR_BIT);
 }
 
-void pace_on_entries(struct heartbeat_pace *p, const struct raft *raft,
+static raft_time get_drawn_timeout_ms(const struct raft *raft)
+{
+    raft_time least_ms = raft->election_timeout;
+
+    return MAX(least_ms, MIN(raft->follower_state.randomized_election_timeout, 2 * least_ms));
+}
+
+/* Get the delay that this follower's leader has used lately; 0: none. The sleep, the leader's
+ * timeout and the ticks around them take less than three timeouts. */
+static raft_time get_recent_delay_ms(const struct heartbeat_pace *p, const struct raft *raft)
+{
+    bool is_recent = p->last_delay_term == raft->current_term &&
+                     p->heard_ms < p->last_delay_heard_ms + 3 * (raft_time)raft->election_timeout;
+
+    return is_recent ? p->last_delay_ms : 0;
+}
+
+/* Let this follower's timeout begin `ms` before the leader's last AppendEntries. */
+static void advance_timeout(const struct heartbeat_pace *p, struct raft *raft, raft_time ms)
+{
+    if (raft->election_timer_start <= p->heard_ms) /* Nothing else has restarted it. */
+        raft->election_timer_start = p->heard_ms - MIN(ms, p->heard_ms);
+}
+
+void pace_on_entries(struct heartbeat_pace *p, struct raft *raft,
                      const struct raft_message *message)
 {
     const struct raft_append_entries *a = &message->append_entries;
+    raft_time least_ms = raft->election_timeout;
 
     if (raft->state != RAFT_FOLLOWER || a->term != raft->current_term)
         return;
     p->expected_ms = MIN((unsigned)a->version * STEP_MS, get_longest_delay_ms(raft));
     p->heard_ms = raft->election_timer_start;
-    if (p->expected_ms == 0)
+    if (p->expected_ms != 0) {
+        p->last_delay_ms = p->expected_ms;
+        p->last_delay_heard_ms = p->heard_ms;
+        p->last_delay_term = a->term;
         return;
-    p->last_delay_ms = p->expected_ms;
-    p->last_delay_heard_ms = p->heard_ms;
+    }
+    raft_time delay_ms = get_recent_delay_ms(p, raft);
+
+    if (delay_ms != 0) /* This maps the timeouts T .. 2T evenly to T .. 2T - d. */
+        advance_timeout(p, raft, delay_ms * (get_drawn_timeout_ms(raft) - least_ms) / least_ms);
 }
 
-/* The sleep, the leader's timeout and the ticks around them take less than three timeouts. */
 void pace_on_step_down(const struct heartbeat_pace *p, struct raft *raft)
 {
-    if (raft->election_timer_start < p->last_delay_heard_ms + 3 * (raft_time)raft->election_timeout)
-        raft->election_timer_start -= MIN(p->last_delay_ms, raft->election_timer_start);
+    advance_timeout(p, raft, get_recent_delay_ms(p, raft));
 }
 
 bool pace_expects_delay(const struct heartbeat_pace *p, const struct raft *raft)
@@ -142,8 +171,7 @@ static raft_time get_delayed_timeout_ms(const struct heartbeat_pace *p, const st
                                         bool may_stand)
 {
     raft_time least_ms = raft->election_timeout, most_ms = 2 * least_ms;
-    raft_time drawn_ms =
-        may_stand ? MIN(raft->follower_state.randomized_election_timeout, most_ms) : least_ms;
+    raft_time drawn_ms = may_stand ? get_drawn_timeout_ms(raft) : least_ms;
 
     return drawn_ms + p->expected_ms * (most_ms - drawn_ms) / least_ms;
 }

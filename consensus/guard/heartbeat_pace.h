@@ -16,10 +16,11 @@
  * average. So a dead leader is noticed no later, neither at worst nor on average.
  *
  * Invariant: a majority has T to answer a heartbeat before its leader steps down, as always. So a
- * leader that hears no answers any more steps down up to d later than usual. If its heartbeats
- * still arrive, the followers' timeouts begin later by as much. But then its request for pre-votes
- * arrives too (election_round.h), and each follower deducts d from its timeout. So such a leader is
- * replaced no later either.
+ * leader that hears no answers any more learns of that up to d later than usual, and so does TCP.
+ * If its heartbeats still arrive, they therefore end later by as much, and the followers make up
+ * for it. After a heartbeat that announces nothing but follows a sleep, their timeouts lie between
+ * T and 2T - d. If the leader steps down, and its request for pre-votes arrives (election_round.h),
+ * they deduct all of d. So such a leader is replaced no later either.
  *
  * Raft's safety depends on none of these times, and neither do leases and reads.
  *
@@ -53,7 +54,8 @@ struct heartbeat_pace {
     unsigned expected_ms;          /* The delay that the leader's last message has announced, */
     raft_time heard_ms;            /* and when that message came. */
     unsigned last_delay_ms;        /* The last delay that any message has announced, */
-    raft_time last_delay_heard_ms; /* and when that message came. */
+    raft_time last_delay_heard_ms; /* when that message came, */
+    raft_term last_delay_term;     /* and its term. */
 };
 
 /* Let this leader's heartbeats come at the multiples of `period_ms`, or as seldom as the delay
@@ -72,8 +74,9 @@ void pace_mark_heartbeat(const struct heartbeat_pace *p, struct raft_append_entr
 /* Write into an answer which delay this server accepts. */
 void pace_mark_answer(const struct raft *raft, struct raft_append_entries_result *answer);
 
-/* Note an AppendEntries, after libraft has handled it. Only its numbers are read. */
-void pace_on_entries(struct heartbeat_pace *p, const struct raft *raft,
+/* Note an AppendEntries, after libraft has handled it, and adapt this follower's timeout. Only the
+ * message's numbers are read. */
+void pace_on_entries(struct heartbeat_pace *p, struct raft *raft,
                      const struct raft_message *message);
 /* Shorten this follower's timeout if its leader, which has just stepped down, has slept lately. */
 void pace_on_step_down(const struct heartbeat_pace *p, struct raft *raft);

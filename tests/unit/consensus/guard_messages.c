@@ -135,6 +135,41 @@ Test(guard_messages, a_server_votes_before_it_knows_that_it_is_a_voter)
     fake_close(&f);
 }
 
+enum { HEARD_MS = 100000, ELECTION_MS = 400, DELAY_MS = 170 };
+
+static void on_leader_message(struct raft_io *io, struct raft_message *m)
+{
+    if (m->type == RAFT_APPEND_ENTRIES)
+        ((struct raft *)io->data)->election_timer_start = HEARD_MS;
+}
+
+Test(guard_messages, a_follower_makes_up_for_the_sleep_of_a_leader_that_hears_no_answers)
+{
+    struct raft_message heartbeat = {.type = RAFT_APPEND_ENTRIES,
+                                     .server_id = 2,
+                                     .append_entries = {.version = DELAY_MS / 5, .term = 5}};
+    struct raft_message request = {
+        .type = RAFT_REQUEST_VOTE, .server_id = 2, .request_vote = {.term = 6, .pre_vote = true}};
+    struct fake f;
+
+    fake_open(&f);
+    f.raft.state = RAFT_FOLLOWER;
+    f.raft.current_term = 5;
+    f.raft.election_timeout = ELECTION_MS;
+    f.raft.follower_state.randomized_election_timeout = ELECTION_MS * 3 / 2;
+    f.raft.follower_state.current_leader.id = 2;
+    f.io.start(&f.io, 10, NULL, on_leader_message);
+    f.recv(&f.io, &heartbeat);
+    heartbeat.append_entries.version = 0;
+    f.recv(&f.io, &heartbeat);
+    cr_assert_eq(f.raft.election_timer_start, HEARD_MS - DELAY_MS / 2,
+                 "the follower waits as long as if its leader had not slept");
+    f.recv(&f.io, &request);
+    cr_assert_eq(f.raft.election_timer_start, HEARD_MS - DELAY_MS,
+                 "the follower waits too long for a leader that has stepped down");
+    fake_close(&f);
+}
+
 static raft_term reached_term;
 static raft_id reached_id;
 

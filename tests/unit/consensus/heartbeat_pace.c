@@ -152,13 +152,46 @@ Test(heartbeat_pace, a_follower_makes_up_for_the_sleep_of_a_leader_that_has_step
         struct server follower = server_new(2, T);
         raft_time last_ms = START + (is_long_ago ? 3 * T : PERIOD + T);
 
-        hear(&follower, &heartbeat, T);
+        hear(&follower, &heartbeat, T + T / 2);
         follower.raft.election_timer_start = last_ms;
         pace_on_entries(&follower.pace, &follower.raft,
                         &(struct raft_message){.append_entries.term = TERM});
         pace_on_step_down(&follower.pace, &follower.raft);
         cr_assert_eq(follower.raft.election_timer_start, last_ms - (is_long_ago ? 0 : DELAY));
     }
+}
+
+/* Get the timeout of a follower that has heard an announcement, and `after_ms` later a heartbeat of
+ * `term` without one. */
+static raft_time timeout_after_a_sleep(unsigned drawn_ms, raft_time after_ms, raft_term term)
+{
+    struct server leader = sleeping_leader(), follower = server_new(2, T);
+    struct raft_message heartbeat = tick(&leader, next_tick(&leader));
+
+    hear(&follower, &heartbeat, drawn_ms);
+    follower.raft.current_term = term;
+    follower.raft.election_timer_start = START + after_ms;
+    pace_on_entries(&follower.pace, &follower.raft,
+                    &(struct raft_message){.append_entries.term = term});
+    return follower.raft.election_timer_start + drawn_ms - (START + after_ms);
+}
+
+/* Without acknowledgements TCP soon sends nothing new, so no request for pre-votes arrives. */
+Test(heartbeat_pace, a_follower_makes_up_for_the_sleep_of_a_leader_whose_heartbeats_then_end)
+{
+    raft_time sum_ms = 0, usual_sum_ms = 0;
+
+    for (unsigned drawn_ms = T; drawn_ms < 2 * T; drawn_ms++) {
+        raft_time timeout_ms = timeout_after_a_sleep(drawn_ms, 2 * (raft_time)H, TERM);
+
+        cr_assert_geq(timeout_ms, T, "the follower is less patient than usual");
+        cr_assert_leq(timeout_ms + DELAY, 2 * (raft_time)T, "the leader is replaced too late");
+        sum_ms += timeout_ms + DELAY / 2;
+        usual_sum_ms += drawn_ms;
+        cr_assert_eq(timeout_after_a_sleep(drawn_ms, 3 * (raft_time)T, TERM), drawn_ms);
+        cr_assert_eq(timeout_after_a_sleep(drawn_ms, H, TERM + 1), drawn_ms);
+    }
+    cr_assert_leq(sum_ms / T, usual_sum_ms / T + 1, "the averages differ by more than rounding");
 }
 
 Test(heartbeat_pace, a_follower_is_as_patient_as_usual_and_notices_a_dead_leader_no_later)
