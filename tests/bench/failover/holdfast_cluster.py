@@ -70,7 +70,10 @@ class Holdfast(Cluster):
         self.hosts["n1"].sh("holdfast resource offline ip --wait; holdfast resource delete ip")
 
     def has_networks_up(self) -> bool:
-        return all(network["state"] == "Up" for network in self.call("network.list"))
+        """A network is Up although one of its interfaces has failed. A node whose link keeps
+        changing, as from round to round, reports its return up to 30 s late."""
+        return all(interface["state"] == "Up"
+                   for node in self.call("node.list") for interface in node["interfaces"])
 
     def set_online(self, online: bool) -> None:
         for group in self.groups:
