@@ -145,7 +145,8 @@ class Sizes:
         return took
 
     def empty(self) -> None:
-        self.all("group.offline", [{"name": f"group-{g}"} for g in range(self.made)],
+        """Dependents come first: one that its provider's offline is stopping refuses the call."""
+        self.all("group.offline", [{"name": f"group-{g}"} for g in reversed(range(self.made))],
                  (harness.IO_PENDING,))
         self.wait("offline", lambda s: sum(n for (_, state), n in s.items()
                                            if state == "Offline") == self.made, 120)
