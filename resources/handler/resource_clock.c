@@ -37,10 +37,11 @@ static uint64_t ms_until(uint64_t at_ms, uint64_t now_ms)
     return at_ms > now_ms ? at_ms - now_ms : 0;
 }
 
-static void plan_wake(struct resource_clock *c)
+/* `now_ms` is a reading of this clock. */
+static void plan_wake(struct resource_clock *c, uint64_t now_ms)
 {
     uint64_t at_ms = c->turn_ms != 0 ? MIN(c->turn_ms, c->step_ms) : c->step_ms;
-    uint64_t left_ms = ms_until(earliest_timer(c)->due_ms, resource_clock_now_ms(c));
+    uint64_t left_ms = ms_until(earliest_timer(c)->due_ms, now_ms);
 
     uv_timer_start(&c->handle, on_wake, MIN(left_ms, ms_until(at_ms, uv_now(c->handle.loop))), 0);
 }
@@ -124,8 +125,9 @@ static void on_wake(uv_timer_t *handle)
     if (c->timers == NULL) /* The report has stopped them. */
         return;
     struct resource_timer *t = earliest_timer(c);
-    if (t->due_ms > resource_clock_now_ms(c)) {
-        plan_wake(c);
+    uint64_t now_ms = resource_clock_now_ms(c);
+    if (t->due_ms > now_ms) {
+        plan_wake(c, now_ms);
         return;
     }
     resource_timer_stop(t);
@@ -145,11 +147,12 @@ void resource_timer_start(struct resource_timer *t, struct resource_clock *c, ui
         t->next = c->timers;
         c->timers = t;
     }
+    uint64_t now_ms = resource_clock_now_ms(c);
     t->clock = c;
-    t->due_ms = resource_clock_now_ms(c) + ms;
+    t->due_ms = now_ms + ms;
     t->due = due;
     t->data = data;
-    plan_wake(c);
+    plan_wake(c, now_ms);
 }
 
 void resource_timer_stop(struct resource_timer *t)
@@ -166,5 +169,5 @@ void resource_timer_stop(struct resource_timer *t)
     if (c->timers == NULL)
         rest(c);
     else
-        plan_wake(c);
+        plan_wake(c, resource_clock_now_ms(c));
 }

@@ -158,29 +158,28 @@ static bool cluster_watches_link(struct driver *d)
                          "waits_for_link");
 }
 
-/* Read the interface, and fail once its link has been down for LinkTimeout. Notices are logged by
- * the monitor process; driver_log() could block on a disk until the address expires. */
-static enum driver_outcome track_link_state(struct driver *d, struct interface *ret)
+/* Take the result of interface_get(), and fail once the link has been down for LinkTimeout. The
+ * monitor process logs notices; driver_log() could block on a disk until the address expires. */
+static enum driver_outcome track_link_state(struct driver *d, int error, struct interface *found)
 {
     uint64_t now_ms = clock_boot_ms(), began_ms = outage.began_ms;
-    int error = interface_get(hold.address.interface, ret);
 
     if (error == ENODEV) /* Treat a deleted interface as down: ifup may recreate it. */
-        *ret = (struct interface){0};
+        *found = (struct interface){0};
     else if (error != 0)
         return fail_with_errno("check the link for", error);
     uint64_t left_ms =
-        outage_track_link_state(&outage, !has_link(ret), now_ms, driver_number(d, "LinkTimeout"));
+        outage_track_link_state(&outage, !has_link(found), now_ms, driver_number(d, "LinkTimeout"));
     /* In maintenance mode, do not fail the resource: its IP address would then expire. */
-    link_due_ms = has_link(ret) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
+    link_due_ms = has_link(found) || driver_in_maintenance() ? UINT64_MAX : now_ms + left_ms;
     if (link_due_ms <= now_ms && error == 0 && cluster_watches_link(d))
         link_due_ms = now_ms + ASK_AGAIN_MS;
     if (link_due_ms <= now_ms)
         return error == ENODEV ? fail_interface_gone(DRIVER_FAILED)
-                               : fail_link_down(DRIVER_FAILED, ret);
-    if (!has_link(ret)) {
+                               : fail_link_down(DRIVER_FAILED, found);
+    if (!has_link(found)) {
         driver_report_notice(TOPIC_CARRIER, NOTICE_WARNING, "interface %s %s", interface_name,
-                             ret->up ? "has no carrier" : "is down");
+                             found->up ? "has no carrier" : "is down");
         return DRIVER_DONE;
     }
     if (began_ms != 0) /* The link is back, perhaps to a restarted or different switch. */
@@ -323,7 +322,8 @@ static enum driver_outcome restore_address(struct driver *d)
         return fail_address_gone(
             arena_printf(&d->call, "the host with MAC address %s now uses the IP address",
                          neighbours_format_mac(mac, &d->call)));
-    if (track_link_state(d, &interface) != DRIVER_DONE)
+    int read_error = interface_get(hold.address.interface, &interface);
+    if (track_link_state(d, read_error, &interface) != DRIVER_DONE)
         return DRIVER_FAILED;
     if (!has_link(&interface) || error == ENETDOWN) /* Retry when the link comes back. */
         return DRIVER_DONE;
@@ -365,8 +365,13 @@ static enum driver_outcome maintain_address(struct driver *d)
     enum driver_outcome outcome;
 
     interfaces_discard_events(changes);
-    if ((outcome = follow_recreated_interface(d)) != DRIVER_DONE ||
-        (outcome = track_link_state(d, &interface)) != DRIVER_DONE ||
+    int error = interface_get(hold.address.interface, &interface);
+    if (error == ENODEV) {
+        if ((outcome = follow_recreated_interface(d)) != DRIVER_DONE)
+            return outcome;
+        error = interface_get(hold.address.interface, &interface);
+    }
+    if ((outcome = track_link_state(d, error, &interface)) != DRIVER_DONE ||
         (outcome = ensure_address_assigned(d)) != DRIVER_DONE)
         return outcome;
     routes_maintain(d, has_link(&interface));
