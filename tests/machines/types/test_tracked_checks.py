@@ -59,6 +59,7 @@ def test_a_required_check_takes_the_address_to_the_primary_or_nowhere():
             "holdfast", "why", "web").stdout
         n1.sh("touch /shared/n3")
         wait_until_served(client, "n3")
+        n1.sh("holdfast wait group web online")  # The address serves before its start has ended.
         assert "does not pass on n1" in n1.machine.try_run("holdfast", "group", "move", "web",
                                                            "--to", "n1").stderr
 

@@ -277,7 +277,8 @@ def test_a_released_cluster_powers_nobody_off_but_takes_the_word_of_the_operator
     pair.cluster.kill(["n2"])
     wait_for(lambda: pair.cli("n1", "status", "--stale"), "n1 says why it waits", 60,
              until=lambda text: "cannot be fenced (the services are released" in text)
-    pair.cli("n1", "fence", "confirm", "n2")
+    wait_for(lambda: run_cli(pair.cluster, "n1", "fence", "confirm", "n2"),
+             "n2 has been silent for long enough", 60, until=lambda done: done.returncode == 0)
     assert pair.has_quorum("n1") and pair.switched() == []
     assert "confirmed off" in pair.cli("n1", "fence", "list")
 
