@@ -152,17 +152,30 @@ static void status_print(struct cli *cli, const struct value *status,
     print_promotion_roles(cli, a, groups.items, groups.len);
 }
 
+static int read_status_and_warnings(struct cli *cli, const struct value **ret_status,
+                                    struct warnings *ret_warnings)
+{
+    int exit = cli_read(cli, "cluster.status", NULL, NULL, ret_status);
+
+    if (exit != CLI_DONE)
+        return exit;
+    cli->outdated = status_quorum_is_lost(*ret_status);
+    warnings_read(ret_warnings, cli, *ret_status);
+    return CLI_DONE;
+}
+
 int run_cluster_status(struct cli *cli)
 {
     const struct value *status;
     struct warnings warnings;
-    int exit = cli_read(cli, "cluster.status", NULL, NULL, &status);
+    int exit = read_status_and_warnings(cli, &status, &warnings);
 
+    /* If quorum was lost between the two reads, the tables would still call groups Online. */
+    if (exit == CLI_DONE && warnings.has_no_quorum && !cli->outdated)
+        exit = read_status_and_warnings(cli, &status, &warnings);
     if (exit != CLI_DONE)
         return exit;
     cli_warn_of_silent_nodes(cli);
-    cli->outdated = status_quorum_is_lost(status);
-    warnings_read(&warnings, cli, status);
     if (cli_has(cli, OPTION_JSON))
         status_print_json(cli, status, &warnings);
     else

@@ -36,8 +36,10 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
 
     *w = (struct warnings){.arena = &cli->arena};
     if (items != NULL) {
-        VALUE_EACH (item, items)
+        VALUE_EACH (item, items) {
+            w->has_no_quorum |= field_equals(item, "kind", "no-quorum");
             add_warning_from_reply(w, cli, status, item);
+        }
         return;
     }
     warnings_add_from_status(w, cli, status);

@@ -13,6 +13,7 @@ struct warning {
     const struct value *item; /* The attention item, for its defects; may be NULL. */
 };
 struct warnings {
+    bool has_no_quorum; /* The node has listed the loss of quorum among its problems. */
     struct arena *arena;
     struct warning *items;
     unsigned count;
