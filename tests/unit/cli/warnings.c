@@ -120,3 +120,28 @@ Test(warnings, no_answer_does_not_pass_for_all_being_well)
     cr_expect(strstr(r.out, "! the node did not send its list of problems"), "%s", r.out);
     run_release(&r);
 }
+
+static void lose_quorum_after_a_read(const struct fake_request *request, struct fake_answer *answer,
+                                     void *data)
+{
+    unsigned *reads = data;
+
+    if (strcmp(request->method, "cluster.attention") == 0)
+        answer->json = "{\"items\":[{\"kind\":\"no-quorum\",\"text\":\"no quorum\"}]}";
+    else if ((*reads)++ == 0)
+        answer->json = "{\"quorum\":true,\"groups\":[{\"name\":\"a\",\"state\":\"Online\"}]}";
+    else
+        answer->json = "{\"quorum\":false,\"groups\":[{\"name\":\"a\",\"state\":\"Online\"}]}";
+}
+
+Test(warnings, quorum_that_is_lost_between_the_two_reads_leaves_no_group_online)
+{
+    unsigned reads = 0;
+    struct fake *f = fake_start(lose_quorum_after_a_read, &reads);
+    struct run r = RUN(f, "cluster", "status", "--stale");
+
+    fake_stop(f);
+    cr_expect_not_null(strstr(r.out, "quorum no"), "%s", r.out);
+    cr_expect_not_null(strstr(r.out, "was Online"), "%s", r.out);
+    run_release(&r);
+}
