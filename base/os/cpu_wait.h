@@ -33,7 +33,7 @@ struct cpu_wait_thread {
     pid_t pid, tid;
     unsigned root; /* The index of the root that it belongs to. */
     struct thread_times times;
-    uint64_t sleeps; /* Its voluntary context switches. */
+    uint64_t sleeps; /* The thread's voluntary context switches. */
     bool is_runnable;
 };
 

@@ -99,7 +99,7 @@ struct spawn {
     /* The result, once it has finished. */
     int status;              /* The exit status; -1 if there is none. */
     int signal;              /* The signal that has terminated the child, or 0. */
-    bool timed_out;          /* It was killed at `limit_ms`. */
+    bool timed_out;          /* The child was killed at `limit_ms`. */
     int error;               /* The errno if the child could not be set up or executed, or 0. */
     const char *failed_step; /* With `error`: the text of prepare(), or else "cannot be run". */
 

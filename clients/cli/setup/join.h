@@ -74,7 +74,7 @@ struct join {
     const char *set_aside;  /* Folder with its old content; NULL: none. */
 
     struct spawn child; /* The daemon that this command started. */
-    bool has_child;     /* It was started, and its exit has not been reported. */
+    bool has_child;     /* The daemon was started, and its exit has not been reported. */
     bool systemd;
     bool enabled;           /* This command enabled the unit. */
     int64_t log_from;       /* Where this start's log begins: Unix time in s, or file offset. */

@@ -9,7 +9,7 @@
 #include "net/message.h"
 
 struct query_worker {
-    struct spawn child; /* Its `fd` is readable when query_worker_read() has work. */
+    struct spawn child; /* `child.fd` is readable when query_worker_read() has work. */
     struct arena arena;
     const struct value *latest; /* The worker's newest message; NULL: none yet. */
 };

@@ -17,7 +17,7 @@ enum {
     DETECTION_MS = 4000,
     /* When a switch fails or returns for all nodes, their reports are up to this far apart. */
     DELAY_MS_MIN = 3000,
-    CARRIER_DELAY_MS_MAX = 300, /* The same for addresses that leave a lost carrier at once. */
+    CARRIER_DELAY_MS_MAX = 300, /* How long addresses wait before they leave a lost carrier. */
     BUSY_RETRY_MS = 1000,
     GUEST_RETRY_MS = 5 * 60 * 1000, /* Each attempt to move a guest pauses it. */
 };
