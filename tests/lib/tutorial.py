@@ -4,6 +4,7 @@ A machine needs `name`, `try_run()`, `cut_power()` and `boot()`, as machines.py 
 """
 import re
 
+import pages
 from machines import NETWORK, Machine, at_once, wait_for
 from nodes import CONFIG, ask, owner_of
 from typed_pages import Page, machine_shell
@@ -61,8 +62,12 @@ class Reader:
 
 
 def follow_tutorial(machines: list[Machine], patience_s: float = 300) -> None:
-    """Each machine has the package in /root, LONG_LEASE as a drop-in of holdfastd, and its timing
-    in /etc/long-lease. `patience_s` is the time within which all must become voters."""
+    """Each machine has the release in SERVED_AT, LONG_LEASE as a drop-in of holdfastd, and its
+    timing in /etc/long-lease. `patience_s` is the time within which all must become voters."""
+    add_repository = pages.step("install.md", "apt update")
+    for done in at_once(machines, lambda machine: machine.try_run("sh", "-ec", add_repository)):
+        assert done.returncode == 0, done.stdout + done.stderr
+
     # The index of the Raft log, and the version with its build.
     varying = [r"(?<=index )\d+", r"(?<=:7400) +\d+\.\d+\.\d+ \S+"]
     with Page("tutorial.md", replaced={"10.0.0.": f"{NETWORK}."}, varying=varying) as page:

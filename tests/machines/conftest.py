@@ -30,16 +30,21 @@ def package(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
     return next(folder.glob("holdfast_*.deb"))
 
 
-@pytest.fixture(scope="session")
-def release(package: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
-    """The Debian packages as a signed repository, without libraft."""
+def publish(packages: list[pathlib.Path], directory: pathlib.Path) -> pathlib.Path:
     if why_no_publisher():
         pytest.skip(why_no_publisher())
-    directory = tmp_path_factory.mktemp("release") / "holdfast"
-    shutil.copytree(package.parent, directory)
+    directory.mkdir()
+    for one in packages:
+        shutil.copy(one, directory)
     with new_publisher() as publisher:
         publisher.publish(directory)
     return directory
+
+
+@pytest.fixture(scope="session")
+def release(package: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    """The Debian packages as a signed repository, without libraft."""
+    return publish([*package.parent.glob("*.deb")], tmp_path_factory.mktemp("release") / "holdfast")
 
 
 @pytest.fixture(scope="session")
@@ -52,6 +57,12 @@ def later(package: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pa
     command("dpkg-deb", "--root-owner-group", "-Znone", "--build", folder / "files",
             folder / "later.deb")
     return folder / "later.deb"
+
+
+@pytest.fixture(scope="session")
+def later_release(later: pathlib.Path, tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
+    """The later version as a signed repository."""
+    return publish([later], tmp_path_factory.mktemp("later-release") / "holdfast")
 
 
 @pytest.fixture(scope="session")

@@ -10,7 +10,8 @@ from harness import in_thread
 from machines import Machine, at_once, wait_for, why_not
 from manual_nodes import (on_machines, assert_serves, create_web, form_cluster, installed, on,
                           type_on_all)
-from nodes import CONFIG, allow_ssh, are_up, ask, install, invite, owner_of, unit
+from nodes import CONFIG, allow_ssh, are_up, ask, give_release, install, invite, owner_of, unit
+from pages import step
 from paths import BIN
 from typed_pages import Page, Shell
 
@@ -112,7 +113,7 @@ def boot_again(stop: threading.Event, nodes: list[Machine]) -> None:
                 machine.boot()
 
 
-def test_upgrade(package: pathlib.Path, later: pathlib.Path) -> None:
+def test_upgrade(package: pathlib.Path, later_release: pathlib.Path) -> None:
     """Until its package is upgraded, a node offers only level 5, as the previous release does."""
     held_back = ("ExecStartPre=+sh -c 'sed -i /^functional_level/d CONFIG; "
                  "dpkg -s holdfast | grep -q ^Version.*+2 || "
@@ -124,7 +125,8 @@ def test_upgrade(package: pathlib.Path, later: pathlib.Path) -> None:
         for node in nodes:
             node.path("/etc/systemd/system/holdfastd.service.d/lease.conf").write_text(
                 LONG_LEASE + held_back)
-            node.path("/root/holdfast_new.deb").write_bytes(later.read_bytes())
+            give_release(node, later_release)
+            node.run("sh", "-ec", step("install.md", "apt update"))
         at_once(machines, allow_ssh)
         form_cluster(nodes)
         create_web(nodes[0])

@@ -4,6 +4,7 @@ import shutil
 
 import pytest
 from machines import PATH, Machine, at_once, site, why_not
+from nodes import give_release
 from tutorial import LONG_LEASE, follow_tutorial
 
 pytestmark = [
@@ -13,15 +14,15 @@ pytestmark = [
 ]
 
 
-def prepare(machine: Machine, package: pathlib.Path) -> None:
-    machine.path(f"/root/{package.name}").write_bytes(package.read_bytes())
+def prepare(machine: Machine, release: pathlib.Path) -> None:
+    give_release(machine, release)
     machine.path("/etc/long-lease").write_text("[timing]\nlease_ms = 10000\n")
     drop_ins = machine.path("/etc/systemd/system/holdfastd.service.d")
     drop_ins.mkdir()
     (drop_ins / "lease.conf").write_text(LONG_LEASE)
 
 
-def test_the_floating_ip_serves_before_and_after_the_power_cut(package: pathlib.Path) -> None:
+def test_the_floating_ip_serves_before_and_after_the_power_cut(release: pathlib.Path) -> None:
     with site(3) as machines:
-        at_once(machines, lambda machine: prepare(machine, package))
+        at_once(machines, lambda machine: prepare(machine, release))
         follow_tutorial(machines)

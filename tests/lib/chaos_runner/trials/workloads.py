@@ -72,8 +72,9 @@ class Workload(abc.ABC):
         wait_for(slowly, what, PATIENCE_SECONDS)
 
     def install(self, host: Host) -> None:
-        """The packages. It runs once, on the machine that becomes the image."""
-        self.type(host, lines(TUTORIAL, "apt install", 1, 2))
+        """The packages, from their files. It runs once, on the machine that becomes the image."""
+        self.type(host, lines(TUTORIAL, "apt install", 1, 2)
+                  .replace(" holdfast ", " ./holdfast_*.deb "))
 
     def prepare(self, host: Host) -> None:
         """What each machine needs, also one that joins later."""
