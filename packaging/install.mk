@@ -173,7 +173,7 @@ portable:
 image:
 	@scripts/deps --check
 	@+$(SUBMAKE) MODE=release build
-	@scripts/image $(if $(IMAGE_TAG),--tag "$$IMAGE_TAG")
+	@HOLDFAST_NO_INSTALL=1 scripts/image $(if $(IMAGE_TAG),--tag "$$IMAGE_TAG")
 
 # `make dist SIGNING_KEY=KEY`: all files of a release, as a signed repository, in build/dist.
 dist:

@@ -145,7 +145,10 @@ def test_only_three_targets_install():
              *TOP.glob("tests/**/*.mk")]
     for line in "".join(file.read_text() for file in files).split("\n"):
         target = line.split(":")[0] if re.match(r"[a-z-]+:", line) else target
-        if line.startswith("\t") and re.search(r"scripts/(deps(?! --check)|demo --install)", line):
+        installers = r"deps(?! --check)|demo --install"
+        if "HOLDFAST_NO_INSTALL=1" not in line:
+            installers += "|image|docker-engine"
+        if line.startswith("\t") and re.search(rf"scripts/({installers})", line):
             installing.add(target)
     assert installing == {"deps", "run", "demo-deps", "test"}  # demo-deps is a part of run.
 
