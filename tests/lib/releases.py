@@ -34,9 +34,10 @@ class Publisher:
         assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
         return done.stdout
 
-    def add_key(self, name: str, *options: str, usage: str = "sign") -> None:
+    def add_key(self, name: str, *options: str, usage: str = "sign",
+                algorithm: str = "rsa2048") -> None:
         self.run("gpg", "--batch", "--passphrase", "", *options,
-                 "--quick-generate-key", name, "rsa2048", usage, "1y")
+                 "--quick-generate-key", name, algorithm, usage, "1y")
 
     def publish(self, directory: pathlib.Path, *options: str) -> None:
         self.run(TOP / "scripts/repository", "--key", self.key, *options, directory)

@@ -197,15 +197,31 @@ def test_dnf_refuses(publisher: Publisher, release: pathlib.Path, reason: str,
     assert not (release.parent / "root/proof").exists()
 
 
+def test_an_old_subkey_that_does_not_sign_is_no_obstacle(release: pathlib.Path) -> None:
+    add_deb(release, "holdfast", "1")
+    with new_publisher() as publisher:
+        listed = publisher.run("gpg", "--with-colons", "--list-keys", publisher.key)
+        fingerprint = listed.partition("\nfpr:")[2].split(":")[8]
+        for subkey in [("rsa1024", "encr"), ("ed25519", "sign")]:
+            publisher.run("gpg", "--batch", "--passphrase", "", "--quick-add-key", fingerprint,
+                          *subkey)
+        publisher.publish(release, "--url", release.as_uri())
+    assert "W:" not in apt_get(release, "update")
+
+
 def test_nothing_is_written_without_one_key_that_can_sign(release: pathlib.Path) -> None:
     add_deb(release, "holdfast", "1")
     with new_publisher("good@holdfast.example") as publisher:
         publisher.add_key("expired@holdfast.example", "--faked-system-time", "20200101T000000")
+        publisher.add_key("sha1@holdfast.example", "--cert-digest-algo", "SHA1")
+        publisher.add_key("short@holdfast.example", algorithm="rsa1024")
         for options, reason in [
                 ([], "no signing key was named"),
                 (["--key", "other@holdfast.example"], "has no secret key"),
                 (["--key", "holdfast.example"], "matches several keys"),
                 (["--key", "expired@"], "cannot sign"),
+                (["--key", "sha1@"], "certified with SHA-1"),
+                (["--key", "short@"], "has only 1024 bits"),
                 (["--key", "good@", "--url", "/srv/holdfast"], "cannot use the URL")]:
             refused = publisher.try_run(SCRIPT, *options, release)
             assert refused.returncode != 0 and reason in refused.stderr
