@@ -160,7 +160,7 @@ def test_the_page_of_the_manual(lab: Lab, package: pathlib.Path) -> None:
     ansible.machine.run("install", "-D", "-m", "600", "/shared/key", "/root/.ssh/id_ed25519")
     with Page("how-to/automate-setup.md#use-ansible", replaced={"10.0.0.": f"{NETWORK}."},
               varying=[r"(ok|skipped)=\d+|changed=[1-9]\d*"]) as page:
-        named, = re.findall(r"holdfast_\S+\.deb", page.path.read_text())
+        named, = re.findall(r"holdfast_\d\S+\.deb", page.path.read_text())
         ansible.machine.run("mv", f"/root/{package.name}", f"/root/{named}")
         for words in ">inventory", ">cluster.toml", ">site.yml", "site.yml\n", "grep changed":
             page.type(shell, words)
