@@ -10,6 +10,15 @@ from stock_machine import StockMachine, stock_machines, wait_until
 
 pytestmark = pytest.mark.skipif(bool(why_not()), reason=why_not())
 
+# Debian's policy does not let Podman's service, as podman_t, even open its storage. So the service
+# runs as root's login does, which may enter that domain only through a shell. Containers are still
+# confined.
+UNCONFINED_ENGINE = """[Service]
+SELinuxContext=unconfined_u:unconfined_r:unconfined_t:s0-s0:c0.c1023
+ExecStart=
+ExecStart=/bin/sh -c "exec podman system service"
+"""
+
 
 @pytest.fixture(scope="module")
 def n1(files: pathlib.Path) -> Iterator[StockMachine]:
@@ -58,16 +67,19 @@ def test_the_console_checks_a_password(n1: StockMachine) -> None:
 
 
 def test_a_confined_container_reads_its_secrets(n1: StockMachine) -> None:
+    n1.sh("mkdir /etc/systemd/system/podman.service.d")
+    n1.write("/etc/systemd/system/podman.service.d/context.conf", UNCONFINED_ENGINE)
     n1.sh("""mkdir -p /tmp/image/bin; cp /usr/bin/busybox /tmp/image/bin
              tar -C /tmp/image -c . | podman import - localhost/busybox
-             systemctl start podman.socket
+             systemctl daemon-reload; systemctl start podman.socket
              holdfast group create box
              holdfast resource create box/box --type podman Image=localhost/busybox Network=none \\
                  Secrets=pw=open-sesame StopTimeout=0 'Command=/bin/busybox sleep 86400'
              holdfast group online box --wait""")
     pid = n1.sh("podman inspect --format '{{.State.Pid}}' holdfast-box")
     assert domain_of(n1, pid) == "container_t"
-    assert n1.sh("podman exec holdfast-box /bin/busybox cat /run/secrets/pw") == "open-sesame"
+    # The policy does not let the container write to the pipes of `podman exec`.
+    n1.sh("podman exec holdfast-box /bin/busybox grep -qx open-sesame /run/secrets/pw")
     assert ":container_file_t:" in n1.sh(f"stat --format=%C /proc/{pid}/root/run/secrets/pw")
     n1.sh("holdfast group offline box --wait")
     assert n1.sh("ls /run/holdfast-secrets") == ""
