@@ -87,6 +87,7 @@ def test_two_nodes_whose_clients_are_in_a_network_of_their_own():
         with dead_ports([n1], 2):
             wait_until_served(n2, client, address)
             assert "could not reach" in n2.holdfast("why", "web")
+            n2.holdfast("wait", "group", "web", "online")  # It serves before its failover ends.
             wait_for(lambda: not is_reported(n2), "the status is well again", PATIENCE)
             assert "switch port" in n2.machine.try_run("holdfast", "group", "move", "web",
                                                        "--to", "n1").stderr
@@ -171,6 +172,7 @@ def test_addresses_alone_leave_a_lost_carrier_only_for_a_better_node():
         assert n1.ask("resource", "show", "ip")["operation"] == started
         wait_for(lambda: all(network["state"] == "Up" for network in n1.ask("network", "list")),
                  "the links work again", PATIENCE)
+        time.sleep(15)  # Outages add up, unless the link works for as long as it was out.
         with pulled_cables([n1]):
             wait_until_served(n2, client)
         assert not re.search("resource ip.* Failed", n1.holdfast("events"))
