@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "resources/driver/standby_question.h"
+#include "resources/schema/quote.h"
 #include "resources/types/vm/checks/actual.h"
 #include "resources/types/vm/checks/dry_run.h"
 #include "resources/types/vm/checks/free_memory.h"
@@ -130,8 +131,9 @@ static enum driver_outcome check_xml(const struct guest *g, const struct xml *do
     if (run.result == DRY_RUN_LACKS && driver_provider_may_create(d, NULL))
         return DRIVER_DONE;
     if (run.result != DRY_RUN_PASSED)
-        return driver_set_answer(DRIVER_NOT_HERE, ERROR_INVALID_DATA, "libvirt rejects %s: %s",
-                                 names[subject], run.text);
+        return driver_set_answer(
+            DRIVER_NOT_HERE, ERROR_INVALID_DATA, "libvirt rejects %s: %s", names[subject],
+            run.result == DRY_RUN_REJECTED ? quote_private(run.text, domain->arena) : run.text);
     return report_if_cpu_unfit(g, domain, subject, run.text) ||
                    (!runs_here && (report_if_identity_taken(g, domain) ||
                                    report_if_memory_short(d, domain, subject)))

@@ -66,7 +66,7 @@ def with_device(guest, device):
     ("<boot", "<loader type='pflash' readonly='yes'>/no.fd</loader><boot", "firmware /no.fd"),
     ("</name>", "</nam>", "line 4")])
 def test_a_definition_that_would_not_boot_is_named(nodes, spare, old, new, said):
-    answer_with(said, nodes[1], spare, definition=edited(spare, old, new))
+    answer_with(said, nodes[1], spare, thorough=True, definition=edited(spare, old, new))
 
 
 @pytest.mark.parametrize("device, said", [
@@ -81,7 +81,7 @@ def test_a_definition_that_would_not_boot_is_named(nodes, spare, old, new, said)
      "</hostdev>", "PCI device 0077:00:01.0"),
     ("<graphics type='vnc' passwd='hunter2' sharePolicy='hunter2'/>", "'*******'")])
 def test_a_device_that_the_node_could_not_provide_is_named(nodes, spare, device, said):
-    answer_with(said, nodes[1], spare, definition=with_device(spare, device))
+    answer_with(said, nodes[1], spare, thorough=True, definition=with_device(spare, device))
 
 
 def test_what_only_a_start_can_prepare_is_no_fault_and_is_left_alone(nodes, spare):
@@ -180,7 +180,7 @@ def test_a_running_or_saved_guest_needs_what_it_has_now(nodes, new_vm):
     assert ask(n2, vm, running_xml=running) == ""
     answer_with("needs 9000000 MiB of memory", n2, vm,
                 running_xml=running.replace(">2048<", f">{9000000 << 10}<"))
-    answer_with("pc-i440fx-99.0", n2, vm,
+    answer_with("pc-i440fx-99.0", n2, vm, thorough=True,
                 running_xml=re.sub(r"pc-i440fx-[\d.]+", "pc-i440fx-99.0", running))
     n2.write("/tmp/older-cpu", "")
     lack = answer_with("CPU lacks", n2, vm, running_xml=running, before_move=True)
@@ -253,7 +253,9 @@ def test_the_status_names_a_bad_edit_a_clone_and_a_copy_that_differs(nodes, new_
                 f"definitions of guest {twin.name} on n1 and n2 differ in the memory"]
     wait_for(lambda: " ".join(n2.machine.try_run("holdfast", "cluster", "status").stdout.split()),
              "the status warns", 60, until=lambda said: all(text in said for text in expected))
-    assert "Node n1 could not start" in validation_finds(n2, "cannot-start", bad.name)
+    assert "topology" not in n2.machine.try_run("holdfast", "cluster", "status").stdout
+    found = validation_finds(n2, "cannot-start", bad.name)
+    assert "Node n1 could not start" in found and "topology" in found
 
     bad.edit(bad.uuid, twin.uuid.upper())
     assert "the same UUID" in validation_finds(n1, "guests-collide", twin.name)

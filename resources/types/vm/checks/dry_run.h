@@ -16,7 +16,8 @@ struct dry_run {
         DRY_RUN_UNANSWERED,
     } result;
     /* QEMU's command line if the run has passed, which is private. Otherwise libvirt's error, with
-     * the guest's passwords and cookies masked. In the arena of the XML. */
+     * the guest's passwords and cookies masked. That of a rejection is private too, because it can
+     * quote any part of the XML. In the arena of the XML. */
     const char *text;
 };
 

@@ -164,11 +164,9 @@ static void summarize(struct summarizer *s, const struct value *guest)
 
     if (!is_owner) { /* The standby check reports the faults of the other nodes. */
         found.problem = NULL;
-    } else if (found.domain != NULL && s->connection != NULL) {
-        const struct dry_run run = dry_run_guest(s->connection, found.domain);
-
-        if (run.result == DRY_RUN_REJECTED)
-            found.problem = arena_printf(&a, "libvirt rejects its definition: %s", run.text);
+    } else if (found.domain != NULL && s->connection != NULL &&
+               dry_run_guest(s->connection, found.domain).result == DRY_RUN_REJECTED) {
+        found.problem = "libvirt rejects its definition: " STANDBY_DETAILS;
     }
     if (found.domain != NULL || found.problem != NULL)
         print_summary(value_number(guest, "id"), given, &found);
