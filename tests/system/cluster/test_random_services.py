@@ -266,7 +266,8 @@ def test_the_reference_has_every_verb_and_every_option_of_random():
 @pytest.mark.long
 @pytest.mark.skipif(os.geteuid() != 0, reason="network namespaces need root")
 def test_the_examples_of_the_verbs_run(tmp_path):
-    """A fault is healed unless the next example undoes it. Only containers can be prepared."""
+    """A fault is healed unless the next example undoes it. Only containers can be prepared, and
+    only a pair can lose its witness, which test_faults_pair.py does."""
     def faults(example):
         return subprocess.run([SCRIPT, "--dir", tmp_path / "c", *example.split()], check=False,
                               capture_output=True, text=True)
@@ -274,7 +275,7 @@ def test_the_examples_of_the_verbs_run(tmp_path):
     try:
         for example in examples_of_verbs():
             done, verb = faults(example), example.split()[0]
-            assert done.returncode == (verb == "prepare"), (example, done.stderr)
+            assert done.returncode == (verb in ("prepare", "witness")), (example, done.stderr)
             if verb in ("kill", "partition", "drop", "cut", "disk", "clock", "memory", "corrupt",
                         "rewind"):
                 assert "nothing is broken" not in faults("status").stdout, example
