@@ -145,7 +145,8 @@ def test_the_rpms_have_their_files_requirements_and_scriptlets(made, tmp_path):
             "/usr/share/doc/holdfast/docs/reference/packages.md",
             "/usr/share/licenses/holdfast/NOTICE"} <= files
     assert not files & {"/usr/lib/holdfast/drivers/vm", "/usr/bin", "/etc/holdfast/holdfast.conf"}
-    assert query("holdfast-libvirt", "--list").split() == ["/usr/lib/holdfast/drivers/vm"]
+    assert query("holdfast-libvirt", "--list").split() == [
+        "/usr/lib/holdfast", "/usr/lib/holdfast/drivers", "/usr/lib/holdfast/drivers/vm"]
     assert query("holdfast", "--configfiles").split() == ["/etc/logrotate.d/holdfast",
                                                           "/etc/pam.d/holdfast"]
 
