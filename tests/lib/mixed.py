@@ -34,6 +34,7 @@ only_level_2 = pytest.mark.skipif(OLD_LEVEL != 2, reason="of what only 0.1.0 (le
 below_level_4 = pytest.mark.skipif(OLD_LEVEL >= 4, reason="of what only 0.1.0 lacks")
 below_level_5 = pytest.mark.skipif(OLD_LEVEL >= 5, reason="of what only 0.1.0 and 0.2.0 lack")
 below_level_6 = pytest.mark.skipif(OLD_LEVEL >= 6, reason="of what only releases before 0.4.0 lack")
+below_level_7 = pytest.mark.skipif(OLD_LEVEL >= 7, reason="of what only releases before 0.5.0 lack")
 below_new_level = pytest.mark.skipif(OLD_LEVEL == NEW_LEVEL,
                                      reason="of what a higher level changes, and there is none yet")
 below_new_version = pytest.mark.skipif(version_of(OLD) == version_of(NEW),

@@ -1,5 +1,27 @@
 """The answers that must stay the same when today's programs read the data of a release."""
 
+from collections.abc import Callable
+from typing import Any
+
+
+def answers_of_level_7(ask: Callable[..., Any]) -> dict[str, Any]:
+    """Times are left out, since they follow the clock of the machine that opens the data. So are
+    the locks that keep a resource running, which end with their node's run."""
+    def definitions(guest: str) -> dict[str, Any]:
+        return {str(v["version"]): {**ask("guest.get", name=guest, version=v["version"]),
+                                    "versions": None, "by": v["by"]}
+                for v in ask("guest.get", name=guest)["versions"]}
+
+    def locks(group: str) -> list[list[Any]]:
+        return [[lock[key] for key in ("id", "resource", "reason", "needs_unlock", "abandoned")]
+                for lock in ask("group.get", name=group)["locks"] if lock["keep"] == "stopped"]
+
+    witness = ask("cluster.status")["tiebreaker"] or {}
+    return {"guests": {g["resource"]: definitions(g["resource"])
+                       for g in ask("guest.list")["guests"]},
+            "locks": {g["name"]: locks(g["name"]) for g in ask("group.list")},
+            "witness": [witness.get("kind"), witness.get("location")]}
+
 
 def answers(ask):
     """What is compared; tests/system/upgrade/record.py asks the same of the programs of then."""
@@ -10,4 +32,6 @@ def answers(ask):
     told["needs"] = {r["name"]: [r["expression"], r["possible"], r["group"], r["type"]]
                      for r in ask("resource.list")}
     told["wanted"] = {g["name"]: [g["persistent"], g["preferred"]] for g in ask("group.list")}
+    if ask("cluster.get")["level"] >= 7:
+        told |= answers_of_level_7(ask)
     return told

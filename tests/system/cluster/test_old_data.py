@@ -8,6 +8,7 @@ import contextlib
 import json
 import pathlib
 import tarfile
+import uuid
 
 import joining
 import pytest
@@ -17,7 +18,11 @@ from old_data import answers
 from pairs import assert_survives, refusal_of, set_witness
 
 DATA = pathlib.Path(__file__).with_name("data")
-LOCKED = 5960
+EXISTS, REVISION_MISMATCH, LOCKED = 183, 1306, 5960
+
+
+def level_of(archive: pathlib.Path) -> int:
+    return int(archive.name[len("level-"):].partition(".")[0])
 
 
 def assert_holds(told, before, where="all"):
@@ -79,9 +84,33 @@ def assert_level_6_goes_on(client: Client) -> None:
     assert (grant["access"], grant["groups"]) == ("operate", ["web"])
 
 
+def assert_level_7_goes_on(client: Client) -> None:
+    """What is named `early` is in the snapshot, and what is named `late` in the log after it."""
+    for suffix in "early", "late":
+        # However long ago the node was killed, that time has not counted against a lock.
+        for name, abandoned in ("kept", None), ("failed", "failed"), ("silent", "expired"):
+            (lock,) = client.group(f"{name}-{suffix}")["locks"]
+            assert (lock["keep"], lock["needs_unlock"]) == ("stopped", True)
+            assert (lock["abandoned"], lock["until_ms"] == 0) == (abandoned, abandoned is not None)
+            assert client.change("group.online", name=f"{name}-{suffix}") == LOCKED
+
+        guest = client.ask("guest.get", name=f"held-{suffix}-a")
+        assert (guest["version"], guest["memory_mib"], guest["defined_on"]) == (3, 2048, "n1")
+        assert guest["versions"][-1]["by"] == "libvirt on n1"
+        assert client.change("guest.define", name=guest["resource"], xml=guest["xml"],
+                             base=2) == REVISION_MISMATCH
+        resource = client.ask("resource.get", name=guest["resource"])["id"]
+        xml = client.ask("guest.local", resource=resource)["xml"]
+        assert "passwd='of-old'" in xml
+        # Only its MAC address is left to give this clone away.
+        clone = xml.replace(guest["domain"], "clone").replace(guest["uuid"], str(uuid.uuid4()))
+        assert client.change("guest.define", name="sized-a", xml=clone) == EXISTS
+    assert client.ask("cluster.status")["tiebreaker"]["kind"] == "share"
+
+
 def assert_all_goes_on(client: Client, level: int) -> None:
     for first_level, check in ((4, assert_work_goes_on), (5, assert_level_5_goes_on),
-                               (6, assert_level_6_goes_on)):
+                               (6, assert_level_6_goes_on), (7, assert_level_7_goes_on)):
         if level >= first_level:
             check(client)
 
@@ -89,7 +118,7 @@ def assert_all_goes_on(client: Client, level: int) -> None:
 @pytest.mark.parametrize("archive", sorted(DATA.glob("level-*.tar.xz")), ids=lambda p: p.name)
 @pytest.mark.safety
 def test_what_is_stored_opens_whole(archive):
-    level = int(archive.name[len("level-"):].partition(".")[0])
+    level = level_of(archive)
     with Cluster(1, secured=False) as c, contextlib.closing(Client(c)) as client:
         before = unpack(c, archive)
         assert client.ask("cluster.get")["level"] == level
@@ -114,7 +143,9 @@ def test_what_is_stored_opens_whole(archive):
 def test_what_is_stored_becomes_a_pair_with_a_witness(archive: pathlib.Path) -> None:
     with Cluster(1, secured=False) as c:
         unpack(c, archive)
-        assert "functional level 7" in refusal_of(c, "--fencing")
+        has_witness = level_of(archive) >= 7  # That of a former pair, whose share is gone.
+        if not has_witness:
+            assert "functional level 7" in refusal_of(c, "--fencing")
 
         def reaches_new_level() -> bool:
             """The state has the old program's levels until the node has come up again."""
@@ -125,5 +156,5 @@ def test_what_is_stored_becomes_a_pair_with_a_witness(archive: pathlib.Path) -> 
         wait_for(reaches_new_level)
         joining.add(c, "n2")
         (c.dir / "share").mkdir()
-        set_witness(c, "--share", str(c.dir / "share"))
+        set_witness(c, "--share", str(c.dir / "share"), *(["--replace"] if has_witness else []))
         assert_survives(c, "n1", "n2")

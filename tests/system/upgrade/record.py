@@ -7,26 +7,33 @@ The directory has a snapshot and a log after it, with objects of every kind; `to
 what that release answered about them. From level 4 on, the node is killed while a dummy is locked
 and the offline of a set is under way. The snapshot has both. From level 5 on, it also has an
 operator's lock and a last primary. From level 6 on, it also has a lock on a stopped resource, a
-tracked check, and an operator who is limited to a group.
+tracked check, and an operator who is limited to a group. From level 7 on, it also has locks with
+a purpose, guests, and the witness of a former pair.
 """
 
 import contextlib
 import json
 import os
 import pathlib
+import shutil
 import sys
 import tarfile
+import tempfile
+from collections.abc import Iterator
 
 os.environ["HOLDFAST_TEST_MODE"] = "release"
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "lib"))
 
 from harness import Client, wait_for  # noqa: E402
-from mixed import OLD_LEVEL, Mixed, settled  # noqa: E402
+from mixed import OLD, OLD_LEVEL, Mixed, settled  # noqa: E402
 from old_data import answers  # noqa: E402
+from pairs import set_witness  # noqa: E402
 
 SNAPSHOT_ENTRIES = 8192
 HOUR_MS = 3_600_000
 ALL_NODES = 0xFFFFFFFF
+# Whoever opens the directory has the real driver, which must leave the machine's libvirt alone.
+NO_LIBVIRT = "qemu+unix:///system?socket=/nonexistent/libvirt-sock"
 
 
 def begin_work(client: Client) -> None:
@@ -94,6 +101,91 @@ def add_level_6(client: Client) -> None:
         "AsynchronousNodes": ["far"]})
 
 
+def keep_witness_of_pair(c: Mixed, client: Client) -> None:
+    """Only a pair can set a share up as its witness. The setting outlasts the eviction of n2."""
+    (c.dir / "share").mkdir()
+    set_witness(c, "--share", str(c.dir / "share"))
+    c.cli("n1", "node", "evict", "n2")
+    wait_for(lambda: client.ask("cluster.status")["voters"] == 1)
+    c.script("kill", "n2")
+
+
+def add_locks_with_purposes(client: Client, suffix: str) -> None:
+    """A lock that holds, one whose work has failed, and one whose holder has gone silent."""
+    def lock(group: str, for_ms: int) -> int:
+        client.ask("group.create", name=group)
+        client.ask("resource.create", name=f"{group}-a", group=group, type="dummy")
+        return int(client.ask("resource.lock", name=f"{group}-a", reason="restore", for_ms=for_ms,
+                              keep="stopped", needs_unlock=True)["lock"])
+
+    lock(f"kept-{suffix}", HOUR_MS)
+    client.ask("resource.unlock", name=f"failed-{suffix}-a", failed=True,
+               lock=lock(f"failed-{suffix}", HOUR_MS))
+    lock(f"silent-{suffix}", 1000)
+    wait_for(lambda: client.group(f"silent-{suffix}")["locks"][0]["abandoned"])
+
+
+def create_guest(client: Client, name: str) -> int:
+    """Returns the id of its resource."""
+    client.ask("group.create", name=name)
+    return int(client.ask("resource.create", name=f"{name}-a", group=name, type="vm", properties={
+        "Domain": name, "Uri": NO_LIBVIRT, "LinkTimeout": 4000})["index"])
+
+
+def add_held_guest(client: Client, name: str) -> None:
+    """Two versions are an administrator's. The third is an edit in libvirt, which only the node
+    that has claimed the definition can hand in."""
+    resource = create_guest(client, name)
+    client.ask("guest.define", name=f"{name}-a", xml=(
+        f"<domain type='qemu'><name>{name}</name><memory unit='MiB'>512</memory><devices>"
+        "<interface type='user'/><graphics type='vnc' passwd='of-old'/></devices></domain>"))
+    xml = client.ask("guest.local", resource=resource)["xml"]
+    client.ask("guest.define", name=f"{name}-a", xml=xml.replace(">512<", ">1024<"))
+    client.ask("guest.claim", resource=resource)
+    client.ask("guest.hand_in", resource=resource, base=2, xml=xml.replace(">512<", ">2048<"))
+
+
+def add_guest_use(client: Client) -> None:
+    """What a guest has used of its host stays in the state after its run."""
+    def is_short_of_memory() -> bool:
+        plan = client.ask("whatif.run", steps=[{"method": "group.online", "name": "sized"}])
+        return any(group["memory_shortage_mib"] for group in plan["groups"])
+
+    create_guest(client, "sized")
+    client.ask("group.online", name="sized")
+    client.wait_group("sized", "Online")
+    client.ask("group.offline", name="sized")
+    client.wait_group("sized", "Offline")
+    wait_for(is_short_of_memory)
+
+
+def add_level_7(client: Client) -> None:
+    """Locks with a purpose, a held guest, the memory and links of another guest, the reason of an
+    embedded failure, and the properties that came with level 7."""
+    add_locks_with_purposes(client, "early")
+    add_held_guest(client, "held-early")
+    add_guest_use(client)
+    client.ask("resource.lock", name="web-b", reason="dump", for_ms=HOUR_MS, keep="running")
+
+    client.ask("group.create", name="ailing")
+    client.ask("resource.create", name="ailing-a", group="ailing", type="dummy",
+               properties={"GuestFailAfter": 1, "EmbeddedFailureAction": 1})
+    client.ask("group.online", name="ailing")
+    wait_for(lambda: client.ask("resource.get", name="ailing-a")["text"] == "the guest failed")
+
+    client.ask("cluster.set", properties={"LinkProbeInterval": 50})
+    client.ask("resource.set", name="pg", properties={"Superuser": "admin"})
+    client.ask("resource.create", name="tested", group="idle", type="process", properties={
+        "CommandLine": "exec sleep 3600", "ConfigTestCommand": "true", "UnmanagedAction": 2,
+        "MayDiffer": ["/etc/hostname"], "MayBeMissing": ["/etc/motd", "/srv/cache"]})
+
+
+def add_level_7_to_log(client: Client) -> None:
+    """The commands of level 7 are stored otherwise than the state that they create."""
+    add_locks_with_purposes(client, "late")
+    add_held_guest(client, "held-late")
+
+
 def fill(client):
     """Objects of every kind, and enough commands for a snapshot."""
     def change(method, **params):
@@ -120,16 +212,39 @@ def fill(client):
         add_level_5(client)
     if OLD_LEVEL >= 6:
         add_level_6(client)
+    if OLD_LEVEL >= 7:
+        add_level_7(client)
     if OLD_LEVEL >= 4:
         begin_work(client)
     for i in range(SNAPSHOT_ENTRIES + 500):
         change("resource.set", name="db-b", properties={"RestartDelay": i})
     change("group.online", name="db")
     client.wait_group("db", "Online")
+    if OLD_LEVEL >= 7:
+        add_level_7_to_log(client)
+
+
+@contextlib.contextmanager
+def released_cluster() -> Iterator[Mixed]:
+    """From level 7 on it begins as a pair, and running_guest.py is its driver of guests."""
+    with tempfile.TemporaryDirectory() as programs:
+        if OLD_LEVEL >= 7:
+            built = OLD / "build/release"
+            for program in "holdfastd", "holdfast-monitor":
+                shutil.copy(built / program, programs)
+            for directory in "drivers", "stores":
+                shutil.copytree(built / directory, f"{programs}/{directory}")
+            shutil.copy(pathlib.Path(__file__).with_name("running_guest.py"),
+                        f"{programs}/drivers/vm")
+            os.environ["HOLDFAST_DAEMON"] = f"{programs}/holdfastd"
+        with Mixed(2 if OLD_LEVEL >= 7 else 1, secured=False) as c:
+            yield c
 
 
 def main(path):
-    with Mixed(1, secured=False) as c, contextlib.closing(Client(c)) as client:
+    with released_cluster() as c, contextlib.closing(Client(c)) as client:
+        if OLD_LEVEL >= 7:
+            keep_witness_of_pair(c, client)
         fill(client)
         folder = c.dir / "n1"
         wait_for(lambda: list((folder / "raft").glob("snapshot-*")))

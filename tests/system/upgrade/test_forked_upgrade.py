@@ -3,12 +3,13 @@
 import pytest
 from dir_copies import UNUSABLE, started
 from forks import PAIR, fill, fork
-from mixed import NEW, OLD, Mixed, from_level_5
+from mixed import NEW, OLD, Mixed, below_level_7, from_level_5
 
 pytestmark = pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it")
 
 
 @from_level_5
+@below_level_7
 def test_a_node_that_a_released_leader_contradicts_stops_permanently():
     with Mixed() as c:
         c.restart("n3", NEW)
