@@ -105,8 +105,12 @@ def apt_get(release: pathlib.Path, *words: str) -> str:
 
 def dnf_install(release: pathlib.Path) -> tuple[int, str]:
     """Installs into the directory `root` beside the repository."""
-    return attempt("dnf", "--assumeyes", "--releasever=9", f"--installroot={release.parent}/root",
-                   f"--setopt=reposdir={release}", "install", "holdfast")
+    root = release.parent / "root"
+    result = attempt("dnf", "--assumeyes", "--releasever=9", f"--installroot={root}",
+                     f"--setopt=reposdir={release}", "install", "holdfast")
+    for keys in root.glob("var/cache/dnf/*/pubring"):  # dnf leaves an agent running for each.
+        run("gpgconf", "--homedir", keys, "--kill", "gpg-agent")
+    return result
 
 
 def test_apt_gets_every_version_and_the_source_over_http(publisher: Publisher, url: str,
