@@ -8,7 +8,7 @@ from harness import Client
 from mixed import NEW, OLD, OLD_LEVEL, Mixed
 
 pytestmark = [pytest.mark.skipif(not (OLD / "built").exists(), reason="make upgrade builds it"),
-              pytest.mark.skipif(OLD_LEVEL != 6, reason="of the locks of 0.4.0")]
+              pytest.mark.skipif(OLD_LEVEL != 6, reason="of what only the locks of 0.4.0 do")]
 
 REVISION_MISMATCH, INCOMPATIBLE = 1306, 5075
 
