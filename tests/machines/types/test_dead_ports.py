@@ -166,13 +166,15 @@ def test_addresses_alone_leave_a_lost_carrier_only_for_a_better_node():
         with pulled_cables([n2]):
             wait_for(lambda: "no link" in n1.sh("holdfast cluster status || :"),
                      "the status names the link", PATIENCE)
+            pulled_at = time.monotonic()
             with pulled_cables([n1]):
                 time.sleep(13)  # The default LinkTimeout is over by now.
             wait_until_served(n1, client)
+            outage_s = time.monotonic() - pulled_at
         assert n1.ask("resource", "show", "ip")["operation"] == started
         wait_for(lambda: all(network["state"] == "Up" for network in n1.ask("network", "list")),
                  "the links work again", PATIENCE)
-        time.sleep(15)  # Outages add up, unless the link works for as long as it was out.
+        time.sleep(outage_s + 2)  # Outages add up, unless the link works for as long between them.
         with pulled_cables([n1]):
             wait_until_served(n2, client)
         assert not re.search("resource ip.* Failed", n1.holdfast("events"))
