@@ -35,8 +35,16 @@ ifneq ($(MODE),release)
 override UNOPTIMIZED :=
 endif
 
+# The code relies on an initializer to clear all of a union, as in `struct command`. Since its
+# version 15, GCC clears only the member that is named, unless it gets this option. Older versions
+# and clang clear all, and refuse the option. $(call clear_unions,COMPILER)
+clear_unions = $(shell $(1) -Werror -fzero-init-padding-bits=all -E -xc /dev/null >/dev/null 2>&1 && \
+    echo -fzero-init-padding-bits=all)
+
+# gnu2x is C23. Unlike gnu23, that name is also known to the compilers of Debian 12.
 OWN_CPPFLAGS := -I. -D_GNU_SOURCE
-OWN_CFLAGS   := -std=gnu11 -pthread -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
+OWN_CFLAGS   := -std=gnu2x $(call clear_unions,$(CC)) -pthread \
+    -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
     -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes \
     -Wvla -Wformat=2 -Wundef $(WERROR)
 OWN_LDFLAGS  := -pthread -Wl,--build-id

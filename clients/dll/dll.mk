@@ -40,7 +40,7 @@ $(WINDOWS)/headers: $(DLL_HEADERS) $(FALLBACK_SOURCES)
 DLL_COMPILER := $(WINDOWS_CC) -I. -I$(WINDOWS)/prelude -Iclients/dll/posix -I$(WINDOWS_KIT)/include \
     $(patsubst -I%,-idirafter%,$(sort $(LIB_CPPFLAGS) -I/usr/include)) \
     -D_GNU_SOURCE -D_WIN32_WINNT=0x0602 -DWIN32_LEAN_AND_MEAN -DCERT_CHAIN_PARA_HAS_EXTRA_FIELDS \
-    $(filter -std=% -W%,$(OWN_CFLAGS)) $(WINDOWS_CFLAGS)
+    $(filter -std=% -W%,$(OWN_CFLAGS)) $(call clear_unions,$(WINDOWS_CC)) $(WINDOWS_CFLAGS)
 # Reading windows.h takes longer than compiling most sources, so it is precompiled.
 DLL_PRELUDE := $(WINDOWS)/prelude/prelude.h.gch
 $(DLL_PRELUDE): COMPILER = $(DLL_COMPILER)

@@ -15,8 +15,9 @@ PROGRAMS = TOP / "tests/unit/clusapi/programs/windows"
 INCLUDE = TOP / "clients/clusapi/include"
 ENV = dict(os.environ, PKG_CONFIG_PATH=str(BIN), LD_LIBRARY_PATH=str(BIN), LC_ALL="C")
 C = ["gcc -xc -std=c11", "gcc -xc -std=gnu17 -O2 -D_FORTIFY_SOURCE=2",
-     "clang -xc -std=c11 -O2 -D_FORTIFY_SOURCE=2", "clang -xc -std=c17"]
-CXX = ["g++ -xc++ -std=c++17 -O1 -D_FORTIFY_SOURCE=2", "clang++ -xc++ -std=c++17"]
+     "clang -xc -std=c11 -O2 -D_FORTIFY_SOURCE=2", "clang -xc -std=c17", "gcc -xc -std=c2x"]
+CXX = ["g++ -xc++ -std=c++17 -O1 -D_FORTIFY_SOURCE=2", "clang++ -xc++ -std=c++17",
+       "g++ -xc++ -std=c++23"]
 FORMATS = """\
 Büro Büro Büro Büro Büro ü
 Büro Büro n1 1099511627776
