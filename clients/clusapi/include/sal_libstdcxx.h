@@ -4,6 +4,18 @@
 #if __cplusplus >= 201703L
 #include <filesystem>
 #endif
+#if __cplusplus >= 202002L
+#include <chrono>
+#if __has_include(<format>)
+#include <format>
+#endif
+#if __has_include(<inplace_vector>)
+#include <inplace_vector>
+#endif
+#if __has_include(<print>)
+#include <print>
+#endif
+#endif
 #include <algorithm>
 #include <functional>
 #include <iomanip>

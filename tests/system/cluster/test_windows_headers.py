@@ -145,6 +145,13 @@ def test_headers_of_linux_may_come_before_or_after(compiler, order):
     compile_source(compiler, source, "-fsyntax-only", link=False)
 
 
+@pytest.mark.parametrize("option", ["-std=c++17", "", "-std=c++23"])
+def test_all_of_the_cxx_library_may_come_after_the_old_annotations(option: str) -> None:
+    """A new version of libstdc++ may use the names `__in` and `__out` in further headers."""
+    compile_source(f"g++ -xc++ {option}", "#include <windows.h>\n#include <bits/stdc++.h>\n",
+                   "-fsyntax-only", link=False)
+
+
 def test_each_declared_function_is_exported():
     library = load_clusapi()
     names = []
