@@ -42,9 +42,10 @@ clear_unions = $(shell $(1) -Werror -fzero-init-padding-bits=all -E -xc /dev/nul
     echo -fzero-init-padding-bits=all)
 
 # gnu2x is C23. Unlike gnu23, that name is also known to the compilers of Debian 12.
+LANGUAGE_FLAGS := -std=gnu2x $(call clear_unions,$(CC))
+
 OWN_CPPFLAGS := -I. -D_GNU_SOURCE
-OWN_CFLAGS   := -std=gnu2x $(call clear_unions,$(CC)) -pthread \
-    -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
+OWN_CFLAGS   := $(LANGUAGE_FLAGS) -pthread -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
     -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes \
     -Wvla -Wformat=2 -Wundef $(WERROR)
 OWN_LDFLAGS  := -pthread -Wl,--build-id
@@ -156,7 +157,7 @@ all:
 # Objects are compiled again when the compiler or its flags change. Installing takes what was built,
 # since `sudo make install` and packagers' tools often lack the variables of the build, but never
 # the unoptimized objects of `make run`.
-FLAGS := $(strip $(UNOPTIMIZED) $(CC) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS) $(LDLIBS))
+FLAGS := $(strip $(UNOPTIMIZED) $(CC) $(LANGUAGE_FLAGS) $(CPPFLAGS) $(CFLAGS) $(LDFLAGS) $(LDLIBS))
 ifeq ($(and $(filter install%,$(MAKECMDGOALS)),$(filter-out unoptimized,$(firstword $(BUILT_WITH)))),)
 ifneq ($(BUILT_WITH),$(FLAGS))
 .PHONY: $(BUILD)/flags

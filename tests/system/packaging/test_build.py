@@ -85,8 +85,9 @@ def test_other_modes_neither_cause_nor_get_an_unoptimized_build(tmp_path):
         assert done.returncode == 0, done.stderr
         return (tmp_path / inner / "flags").read_text().split()
 
-    assert flags_of("release", outer="debug") == ["cc", "-g1", "-O2"]
-    assert flags_of("debug", outer="release") == ["cc", "-g1", "-O1"]
+    release, debug = flags_of("release", outer="debug"), flags_of("debug", outer="release")
+    assert release[:2] == debug[:2] == ["cc", "-std=gnu2x"]
+    assert (release[-2:], debug[-2:]) == (["-g1", "-O2"], ["-g1", "-O1"])
 
 
 def test_the_benchmarks_refuse_unoptimized_programs(tmp_path):
