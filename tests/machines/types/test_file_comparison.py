@@ -137,9 +137,11 @@ def test_a_missing_mount_counts_only_if_files_are_missing_with_it(pair):
 def test_a_link_to_another_release_or_library_differs_but_nothing_is_missing(pair):
     for node, version in (pair.owner, 1), (pair.standby, 2):
         node.sh(f"""mkdir -p /opt/shop/r{version} /opt/lib; cd /opt/shop; ln -s r{version} current
-            echo {version} >current/main.py; cd /opt/lib; ln -s libs.so.1.{version} libs.so.1
-            echo 'int v = {version};' |
-                cc -xc -shared -Wl,-soname,libs.so.1 -o libs.so.1.{version} -""")
+            echo {version} >current/main.py; cd /opt/lib; ln -s libs.so.1.{version} libs.so.1""")
+        # The compiler may be in /opt, which the node does not see.
+        subprocess.run(["cc", "-xc", "-shared", "-Wl,-soname,libs.so.1", "-o",
+                        node.top / f"opt/lib/libs.so.1.{version}", "-"],
+                       input=f"int v = {version};", text=True, check=True)
     pair.record({"/opt/shop/r1/main.py": READ, "/opt/lib/libs.so.1.1": READ})
     command = ["python3 /opt/shop/current/main.py"]
     assert [text[:45] for text in pair.findings(command=command)] == [

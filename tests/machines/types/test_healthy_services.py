@@ -73,6 +73,8 @@ def repeating(work: Callable[[], None], pause_s: float) -> Iterator[None]:
 def make_individual(nodes: list[Host]) -> None:
     """Adds to the hostname, hosts file and machine-id, which each machine has of its own."""
     for node in nodes:
+        # Redis's unit may execute only Debian's libraries, but this host may prefer a newer GCC's.
+        node.sh(": >/etc/ld.so.conf; ldconfig -X")
         node.sh("""rm /etc/ssh/ssh_host_*
                    ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
                    ssh-keygen -q -t ecdsa -N '' -f /etc/ssh/ssh_host_ecdsa_key

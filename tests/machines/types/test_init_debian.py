@@ -12,6 +12,8 @@ from scsi_disks import scsi_disk, why_no_scsi_disks
 pytestmark = pytest.mark.skipif(bool(why_no_scsi_disks()), reason=why_no_scsi_disks())
 
 ADDRESS = f"{NETWORK}.80"
+# Redis's unit may execute only Debian's libraries, but this host may prefer those of a newer GCC.
+ONLY_DEBIANS_LIBRARIES = ": >/etc/ld.so.conf; ldconfig -X"
 
 
 def succeeds(host: Host, script: str, address: str, word: str) -> bool:
@@ -37,6 +39,7 @@ def test_a_client_sees_its_data_after_the_move(service: Service) -> None:
           scsi_disk([n1.machine, n2.machine, n3.machine], megabytes=1024) as disk):
         install([n1, n2, n3, client], service)
         for node in n1, n2, n3:
+            node.sh(ONLY_DEBIANS_LIBRARIES)
             node.sh(service.setup)
             node.sh(f"systemctl enable {service.unit}; systemctl restart {service.unit}")
         store(service, client, n1, n1.address, "before")
@@ -78,6 +81,7 @@ def test_the_status_names_the_data_of_a_unit_that_was_said_to_have_none() -> Non
     with cluster(3) as nodes:
         n1 = nodes[0]
         for node in nodes:
+            node.sh(ONLY_DEBIANS_LIBRARIES)
             node.sh(f"{redis.setup}\necho appendonly yes >>/etc/redis/redis.conf")
         n1.sh(f"systemctl start {redis.unit}")
         proposed = init(n1, f"{redis.unit} --data none --address {ADDRESS}")

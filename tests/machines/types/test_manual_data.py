@@ -20,6 +20,8 @@ pytestmark = [pytest.mark.long,
 ADDRESSES = {"10.0.0.": f"{NETWORK}."}
 SERVER = (TOP / "docs/examples/web/server.py").read_text()
 REDIS = f"REDISCLI_AUTH=PASSWORD timeout 5 redis-cli -e -h {NETWORK}.83"
+# Redis's unit may execute only Debian's libraries, but this host may prefer those of a newer GCC.
+ONLY_DEBIANS_LIBRARIES = ": >/etc/ld.so.conf; ldconfig -X"
 
 
 def needs(program: str) -> pytest.MarkDecorator:
@@ -121,6 +123,7 @@ def test_redis_on_a_shared_disk() -> None:
             Page("how-to/redis.md", replaced=ADDRESSES, varying=[r"\bn[123]\b"],
                  sections=["1. Prepare the nodes", "On a shared disk", "3. Try it"]) as page:
         for node in nodes:
+            node.sh(ONLY_DEBIANS_LIBRARIES)
             page.type(on(node), "appendfsync")
         for words in "mkfs.ext4", "redis-disk", "group move":
             page.type(on(nodes[0]), words)
@@ -134,6 +137,7 @@ def test_redis_with_replicas() -> None:
     with cluster(3, clients=1) as (*nodes, outside), \
             Page("how-to/redis.md", replaced=ADDRESSES, varying=[r"\bn[123]\b"]) as page:
         for node in nodes:
+            node.sh(ONLY_DEBIANS_LIBRARIES)
             page.type(on(node), "appendfsync")
             page.type(on(node), "masterauth")
             node.write("/etc/hosts", "127.0.0.1 localhost\n"
