@@ -244,11 +244,11 @@ typedef union CLUSPROP_BUFFER_HELPER {
         BYTE rgb[((cb) + 3) & ~3];        \
     } name
 
-#define CLUSPROP_SZ_DECLARE(name, cch) \
-    struct {                           \
-        CLUSPROP_SYNTAX Syntax;        \
-        DWORD cbLength;                \
-        WCHAR sz[((cch) + 1) & ~1];    \
+#define CLUSPROP_SZ_DECLARE(name, cch)                                   \
+    struct {                                                             \
+        CLUSPROP_SYNTAX Syntax;                                          \
+        DWORD cbLength;                                                  \
+        WCHAR sz[ALIGN_CLUSPROP((cch) * sizeof(WCHAR)) / sizeof(WCHAR)]; \
     } name
 
 #define CLUSPROP_PROPERTY_NAME_DECLARE(name, cch) CLUSPROP_SZ_DECLARE(name, cch)

@@ -83,7 +83,7 @@ static BOOL CheckLayout(VOID)
     REQUIRE(sizeof(DWORD_PTR) == sizeof(void *) && sizeof(LONGLONG) == 8);
     REQUIRE(sizeof(CLUSPROP_VALUE) == 8 && sizeof(CLUSPROP_DWORD) == 12);
     REQUIRE(sizeof(CLUSPROP_LARGE_INTEGER) == 16 && sizeof(CLUSPROP_FILETIME) == 16);
-    REQUIRE(sizeof name == 8 + 4 * sizeof(WCHAR) && sizeof blob == 16);
+    REQUIRE(sizeof name == 8 + ALIGN_CLUSPROP(3 * sizeof(WCHAR)) && sizeof blob == 16);
     REQUIRE(CLUSPROP_SYNTAX_VALUE(CLUSPROP_TYPE_LIST_VALUE, CLUSPROP_FORMAT_SZ) ==
             CLUSPROP_SYNTAX_LIST_VALUE_SZ);
     large.QuadPart = 0x100000002LL;

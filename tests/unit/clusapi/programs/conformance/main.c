@@ -30,6 +30,7 @@ static const struct {
     {"resutil_values", resutil_value_checks},
     {"resutil_tables", resutil_table_checks},
     {"resutil_resources", resutil_resource_checks},
+    {"declared_lists", declared_list_checks},
     {"habits", habit_checks},
     {"left_out", left_out_checks},
     {"read_only", read_only_checks},

@@ -97,6 +97,7 @@ void notify_v2_checks(void);
 void resutil_value_checks(void);
 void resutil_table_checks(void);
 void resutil_resource_checks(void);
+void declared_list_checks(void);
 void habit_checks(void);
 void left_out_checks(void);
 void read_only_checks(void);
