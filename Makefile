@@ -179,8 +179,9 @@ $(BUILD)/flags:
 	@printf '%s\n' '$(subst ','\'',$(FLAGS))' >$@
 
 # ------------------------------------------------------------- directories
-# A new file needs no entry here. `sources` finds the files of directories and their subdirectories.
-sources = $(sort $(filter-out %/main.c,$(wildcard $(1:=/*.c) $(1:=/*/*.c))))
+# A new file needs no entry here. `sources` finds the files of directories, at any depth.
+sources = $(sort $(filter-out %/main.c,$(wildcard $(1:=/*.c))) \
+    $(foreach below,$(wildcard $(1:=/*/.)),$(call sources,$(below:/.=))))
 objects = $(patsubst %.c,$(BUILD)/%.o,$(1))
 whole   = $(call objects,$(call sources,$(1)))
 
@@ -191,16 +192,16 @@ TYPE_SCHEMAS  := $(wildcard resources/types/*/type.c resources/types/*/given*.c)
 DRIVER_NAMES  := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
 driver_sources = $(filter-out $(TYPE_SCHEMAS),$(call sources,$(1:%=resources/types/%)))
 
-GROUPMGR_SOURCES := $(call sources,groupmgr $(addprefix groupmgr/,state rules commands))
+STORE_SOURCES := node/quorum/witness/pair/stores
 
 # A program takes from an archive only what it calls.
 BASE       := $(call archive,base,$(call sources,base))
 NET        := $(call archive,net,$(call sources,net))
-GROUPMGR   := $(call archive,groupmgr,$(GROUPMGR_SOURCES))
+GROUPMGR   := $(call archive,groupmgr,$(call sources,groupmgr))
 RESOURCES  := $(call archive,resources,$(filter-out $(call driver_sources,$(DRIVER_NAMES)), \
-                  $(call sources,resources resources/types)))
+                  $(call sources,resources)))
 API        := $(call archive,api,$(call sources,api))
-NODE       := $(call archive,node,$(call sources,node))
+NODE       := $(call archive,node,$(filter-out $(STORE_SOURCES)/%,$(call sources,node)))
 COMMON     := $(call archive,common,$(call sources,clients/common))
 DEFINITION := $(call archive,definition,$(call sources,clients/definition clients/import clients/routines))
 CLI        := $(call archive,cli,$(call sources,clients/cli))
@@ -232,7 +233,7 @@ $(foreach name,$(DRIVER_NAMES),$(call program,$(OUT)/drivers/$(name), \
     $(call objects,$(call driver_sources,$(name))) $(RESOURCES) $(NET) $(BASE), \
     $(strip $(file <resources/types/$(name)/libs))))
 # The programs that use the store of a tiebreaker. A share does not need libcurl.
-store_objects = $(call objects,$(wildcard node/tiebreaker/stores/*.c node/tiebreaker/stores/$(1)/*.c))
+store_objects = $(call objects,$(wildcard $(STORE_SOURCES)/*.c $(STORE_SOURCES)/$(1)/*.c))
 $(call program,$(OUT)/stores/share,$(call store_objects,share) $(BASE))
 $(call program,$(OUT)/stores/bucket,$(call store_objects,bucket) $(BASE),libcurl tls)
 $(call program,$(OUT)/holdfast,$(BUILD)/clients/cli/main.o $(CLI) $(CLIENT),$(CLI_LIBS))

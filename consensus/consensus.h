@@ -120,7 +120,7 @@ struct consensus_callbacks {
     /* Reports how far the log of server `id` reaches. The server is this node or one of its
      * followers: see guard_on_reach(). May be NULL. */
     void (*reached)(uint32_t id, uint64_t term, uint64_t index, void *data);
-    /* mark(): the current mark of the data directory (node/membership/rollback.h).
+    /* mark(): the current mark of the data directory (node/quorum/membership/rollback.h).
      * refuse_mark(): 0 if a node with `mark` may take part. ERROR_ACCESS_DENIED only refuses the
      * connection; ERROR_CLUSTER_NODE_NOT_MEMBER also makes a calling node exit permanently. Marks
      * are exchanged on every connection, beside `disk`; for a node that sends none, refuse_mark()

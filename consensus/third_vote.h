@@ -1,4 +1,4 @@
-/* A voter without a process, for a cluster of two servers (node/tiebreaker/round.h).
+/* A voter without a process, for a cluster of two servers (node/quorum/witness/pair/round.h).
  *
  * The third voter is a server of Raft's configuration, but consensus.h does not list it: its id
  * lies above those of all nodes, and nothing is ever sent to it. Only consensus_voter_count()

@@ -401,7 +401,7 @@ struct command {
         } node_removed;
         struct { /* PULSE. */
             struct renewal_list renewals;
-            /* The others need REST_LEVEL: node/lease/idle_log.h. */
+            /* The others need REST_LEVEL: node/quorum/lease/idle_log.h. */
             struct renewal_list heard; /* Direct renewals. They grant no lease here. */
             uint64_t rest_from_ms;     /* The log has rested from this time of the cluster on, */
             uint32_t rest_ms;          /* with quorum for at least so long. */

@@ -1,5 +1,5 @@
 /* The setting of the tiebreaker: a share, a bucket or the fence devices decide which of two nodes
- * goes on alone. Users know it as a kind of witness. node/tiebreaker/tiebreaker.h has the
+ * goes on alone. Users know it as a kind of witness. node/quorum/witness/pair/tiebreaker.h has the
  * mechanism; the state machine only stores the setting. Pure. */
 #ifndef HOLDFAST_GROUPMGR_TIEBREAKER_H
 #define HOLDFAST_GROUPMGR_TIEBREAKER_H

@@ -1,6 +1,6 @@
 /* Decides whether a node may stop an unmanaged instance: a service of a resource that runs on that
  * node although the cluster has not started it there. The node finds and stops the instance itself
- * (node/probes/probes.h), so no rule of the cluster waits for that. It then reports:
+ * (node/checks/unmanaged/probes.h), so no rule of the cluster waits for that. It then reports:
  *
  *   REPORT_UNMANAGED_STOP  from any node. `code` is 0 if the instance is gone, and `text` says what
  *                          was found where. The report only records an event.

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "base/log/log.h"
+#include "node/checks/unmanaged/guest_gate.h"
 #include "node/daemon_private.h"
-#include "node/membership/rejoin_advice.h"
-#include "node/unmanaged/guest_gate.h"
+#include "node/quorum/membership/rejoin_advice.h"
 
 /* Stop this node permanently: nothing may run here any more. Peers need not be notified. */
 static void stop_permanently(struct daemon *d, const char *message)

@@ -13,9 +13,9 @@
 #include "node/daemon_private.h"
 #include "node/daemon_supervisor.h"
 #include "node/host/small_file.h"
-#include "node/hosting/host_report.h"
-#include "node/membership/disk_witness.h"
-#include "node/witness/host.h"
+#include "node/network/host_report.h"
+#include "node/quorum/membership/disk_witness.h"
+#include "node/quorum/witness/disk/host.h"
 
 #define LOST_FILE "monitor.lost" /* See executor_lost(). */
 

@@ -1,11 +1,11 @@
-/* Connects the choice of network paths (node/paths/) to the listeners and interface reports. */
+/* Connects the choice of network paths (node/peers/paths/) to the listeners and interface reports. */
 #include <stdlib.h>
 
+#include "node/calls/server/tcp_listeners.h"
 #include "node/daemon_private.h"
-#include "node/identity/advertise_address.h"
-#include "node/paths/paths.h"
+#include "node/host/identity/advertise_address.h"
 #include "node/peers/datagrams.h"
-#include "node/server/tcp_listeners.h"
+#include "node/peers/paths/paths.h"
 
 uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **ret_why)
 {

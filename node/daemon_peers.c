@@ -216,7 +216,7 @@ static bool awaits_initial_member(uint32_t id, const char **ret_refusal, void *d
 }
 
 /* Return whether node `id` is evicted and has certainly lost its Raft vote. Until then, other nodes
- * may need it to renew or expire their leases (node/lease/direct.h). */
+ * may need it to renew or expire their leases (node/quorum/lease/direct.h). */
 static bool node_is_evicted_and_voteless(uint32_t id, void *data)
 {
     const struct daemon *d = data;

@@ -17,9 +17,9 @@
 #include "consensus/storage/kept_files.h"
 #include "net/housekeeping.h"
 #include "node/host/data_dir.h"
+#include "node/host/identity/keyring.h"
 #include "node/host/small_file.h"
-#include "node/identity/keyring.h"
-#include "node/membership/generation_file.h"
+#include "node/quorum/membership/generation_file.h"
 
 enum { CHECK_MS = 250, TEXT_BYTES = 1 << 16 };
 

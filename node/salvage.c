@@ -8,10 +8,10 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 #include "node/host/data_dir.h"
-#include "node/identity/own_id.h"
-#include "node/membership/recovery.h"
+#include "node/host/identity/own_id.h"
+#include "node/quorum/membership/recovery.h"
 #include "node/salvage_private.h"
 
 enum { KEPT_LINES = 10, LOST_LINES = 1000, FAILED = 1 };

@@ -32,10 +32,10 @@
 #include "consensus/third_vote.h"
 #include "net/rpc/rpc.h"
 #include "node/daemon.h"
-#include "node/executor/stop_timeouts.h"
-#include "node/executor/suspension.h"
 #include "node/host/notify.h"
-#include "node/witness/host.h"
+#include "node/quorum/witness/disk/host.h"
+#include "node/services/executor/stop_timeouts.h"
+#include "node/services/executor/suspension.h"
 
 enum {
     STEP_MS = 20,

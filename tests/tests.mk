@@ -19,7 +19,7 @@ $(call unit,consensus,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
 $(call unit,resources,$(call objects,$(addprefix resources/types/postgresql/,backups/archive_ledger.c \
     clients/status_answers.c served/profile.c rules.c state.c)) \
     $(RESOURCES) $(NET) $(BASE) | $(OUT)/holdfast-monitor $(DRIVERS),uv tls)
-$(call unit,node,$(call objects,node/tiebreaker/stores/actions.c) $(DAEMON),$(DAEMON_LIBS))
+$(call unit,node,$(call objects,node/quorum/witness/pair/stores/actions.c) $(DAEMON),$(DAEMON_LIBS))
 $(call unit,cli,$(CLI) $(CLIENT),json $(CLI_LIBS))
 $(call unit,clusapi,$(CLUSAPI) $(CLIENT),tls)
 $(call unit,web,$(PAGE) $(WEB) $(CLIENT),$(WEB_LIBS))
@@ -51,7 +51,7 @@ layers: layers-build
 SCENARIOS = $(sort $(wildcard tests/scenarios/*$(ONLY)*.txt))
 FINDS     = $(sort $(wildcard tests/scenarios/finds/*$(ONLY)*.txt))
 $(call test_program,play-scenarios,scenarios/*.c unit/groupmgr/tree.c, \
-    $(call whole,node/stories) $(API) $(GROUPMGR) $(BASE))
+    $(call whole,node/replica/history) $(API) $(GROUPMGR) $(BASE))
 .PHONY: scenarios
 scenarios:
 	@+$(SUBMAKE) MODE=debug build/debug/tests/play-scenarios

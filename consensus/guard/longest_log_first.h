@@ -2,7 +2,7 @@
  *
  * Raft elects a server whose log a majority finds long enough. That log has all that was committed,
  * as long as each voter of the majority remembers what it acknowledged. A voter whose data
- * directory was rolled back does not remember, and may not show it (node/membership/rollback.h).
+ * directory was rolled back does not remember, and may not show it (node/quorum/membership/rollback.h).
  * That voter and a server that was away could elect one of themselves, although the server that has
  * the entries is reachable, too. Nobody can know whether a leader was rolled back: its disk may
  * only have been the slower one.

@@ -11,11 +11,11 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "groupmgr/state/level.h"
+#include "node/calls/commands/build.h"
 #include "node/calls/handlers.h"
-#include "node/commands/build.h"
+#include "node/calls/server/ask_all_nodes.h"
+#include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/server/ask_all_nodes.h"
-#include "node/server/server.h"
 
 const char *api_access_name(enum access access)
 {

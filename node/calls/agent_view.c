@@ -29,12 +29,12 @@
 #include "groupmgr/sets.h"
 #include "net/address.h"
 #include "node/calls/handlers.h"
-#include "node/executor/executor.h"
-#include "node/executor/stop_timeouts.h"
-#include "node/relay/relay.h"
+#include "node/calls/server/server.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
-#include "node/views/attributes.h"
+#include "node/services/executor/executor.h"
+#include "node/services/executor/stop_timeouts.h"
+#include "node/status/views/attributes.h"
 
 static bool node_is_unclean(const struct view *v, const struct node *n)
 {

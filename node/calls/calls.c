@@ -2,13 +2,13 @@
 
 #include "node/calls/handlers.h"
 #include "node/calls/list.h"
+#include "node/calls/proposal/call.h"
+#include "node/calls/report/job.h"
 #include "node/calls/risk.h"
-#include "node/proposal/call.h"
-#include "node/report/job.h"
-#include "node/server/server.h"
-#include "node/tunnel/calls.h"
-#include "node/validate/validate.h"
-#include "node/witness_setup/steps.h"
+#include "node/calls/server/server.h"
+#include "node/calls/tunnel/calls.h"
+#include "node/calls/validate/validate.h"
+#include "node/calls/witness_setup/steps.h"
 
 #define CALL(name, right, does, handlers, ...) {handlers},
 #define SERVE_BY(function) .serve = (function),

@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_NODE_CALLS_CALLS_H
 #define HOLDFAST_NODE_CALLS_CALLS_H
 
-#include "node/server/api.h"
+#include "node/calls/server/api.h"
 
 extern const struct api_calls node_calls;
 

@@ -17,13 +17,13 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/calls/handlers.h"
-#include "node/config/config.h"
-#include "node/executor/executor.h"
+#include "node/calls/server/deferred.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
 #include "node/peers/peers.h"
-#include "node/relay/relay.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/deferred.h"
-#include "node/server/server.h"
+#include "node/services/executor/executor.h"
 #include "resources/link/monitor_protocol.h"
 
 enum {

@@ -17,11 +17,11 @@
 #include "base/os/fork_snapshot.h"
 #include "consensus/consensus.h"
 #include "node/calls/handlers.h"
+#include "node/calls/server/deferred.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/server/deferred.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
-#include "node/types/redact.h"
+#include "node/services/types/redact.h"
 
 enum { STATE_BYTES_MAX = 1 << 30 };
 

@@ -9,11 +9,11 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "node/calls/handlers.h"
-#include "node/config/config.h"
-#include "node/identity/keyring.h"
-#include "node/relay/relay.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
+#include "node/host/identity/keyring.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
 
 enum { READ_MS = 4000 };
 

@@ -9,7 +9,7 @@
 
 #include "groupmgr/groupmgr.h"
 #include "net/auth/proof.h"
-#include "node/server/request.h"
+#include "node/calls/server/request.h"
 
 enum { ENROLL_TEXT_BYTES_MAX = 300, ENROLL_CHANGE_MS = 12000 };
 

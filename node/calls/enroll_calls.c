@@ -3,12 +3,12 @@
 #include "consensus/storage/bootstrap_id.h"
 #include "node/calls/enroll.h"
 #include "node/calls/handlers.h"
-#include "node/config/config.h"
-#include "node/identity/keyring.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
+#include "node/host/identity/keyring.h"
 #include "node/peers/bootstrap_keys.h"
-#include "node/relay/relay.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
 
 /* Return whether `cluster secure --off` was run. If so, this node does not record the TLS keys that
  * bootstrapping members send; each announces its key again once it sees that security is off. */

@@ -14,11 +14,11 @@
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
 #include "node/calls/registry.h"
+#include "node/calls/server/connection.h"
+#include "node/calls/server/limits.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/server/connection.h"
-#include "node/server/limits.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
 
 enum {
     EVENTS_WAITING_MAX = 16 << 20, /* Bytes of events that a subscriber may leave unread. */

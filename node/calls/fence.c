@@ -17,15 +17,15 @@
 #include "groupmgr/state/nodes/fence_device.h"
 #include "groupmgr/tiebreaker.h"
 #include "node/calls/handlers.h"
-#include "node/fencing/agent_metadata.h"
-#include "node/fencing/agents.h"
-#include "node/fencing/fence.h"
+#include "node/calls/server/deferred.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
 #include "node/peers/inquiry.h"
-#include "node/relay/relay.h"
+#include "node/peers/relay/relay.h"
+#include "node/quorum/fencing/agent_metadata.h"
+#include "node/quorum/fencing/agents.h"
+#include "node/quorum/fencing/fence.h"
 #include "node/replica/replica.h"
-#include "node/server/deferred.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
 
 enum { PEER_MS = 16000, DIAL_MS = 2000, POLL_MS = 20, NAMES_BYTES = 200 };
 
@@ -145,7 +145,7 @@ static bool ask_other_nodes_for_agent(void *data)
     return dialling;
 }
 
-/* Only a power cut can decide which of two nodes goes on: node/tiebreaker/fence_claim.c. */
+/* Only a power cut can decide which of two nodes goes on: node/quorum/witness/pair/fence_claim.c. */
 static void refuse_fabric_agent(struct rpc_request *rpc, const char *agent)
 {
     char why[300];

@@ -1,9 +1,9 @@
-/* The handlers that the rows of api/calls.def name. node/server/dispatch.c checks permissions and
+/* The handlers that the rows of api/calls.def name. node/calls/server/dispatch.c checks permissions and
  * parameters before it calls one. */
 #ifndef HOLDFAST_NODE_CALLS_HANDLERS_H
 #define HOLDFAST_NODE_CALLS_HANDLERS_H
 
-#include "node/commands/build.h"
+#include "node/calls/commands/build.h"
 
 struct query;
 struct view;

@@ -11,12 +11,12 @@
 #include "base/memory.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
+#include "node/replica/history/renewal_gaps.h"
+#include "node/replica/history/stories.h"
 #include "node/replica/past.h"
 #include "node/replica/replica.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
-#include "node/stories/renewal_gaps.h"
-#include "node/stories/stories.h"
 
 enum { PAST_EVENTS = 20 };
 /* A caller's clock may be ahead of this node's by so much. */

@@ -4,11 +4,11 @@
 
 #include "base/error.h"
 #include "node/calls/handlers.h"
-#include "node/config/config.h"
-#include "node/identity/keyring.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
+#include "node/host/identity/keyring.h"
 #include "node/replica/replica.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
 
 static void write_node(const struct cluster *c, const struct node *n, struct sink *s)
 {

@@ -10,9 +10,9 @@
 #include "api/calls.h"
 #include "base/error.h"
 #include "node/calls/handlers.h"
-#include "node/server/connection.h"
-#include "node/server/limits.h"
-#include "node/server/server.h"
+#include "node/calls/server/connection.h"
+#include "node/calls/server/limits.h"
+#include "node/calls/server/server.h"
 
 static const char *copy_text_param(const struct value *params, const char *key, size_t max,
                                    struct arena *a)

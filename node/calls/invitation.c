@@ -5,9 +5,9 @@
 
 #include "base/error.h"
 #include "groupmgr/state/level.h"
+#include "node/calls/commands/build.h"
 #include "node/calls/handlers.h"
-#include "node/commands/build.h"
-#include "node/server/server.h"
+#include "node/calls/server/server.h"
 
 enum { ID_DIGITS = 2 * sizeof(struct invitation_id) };
 

@@ -1,4 +1,4 @@
-/* peer.join: a machine with an empty directory asks to be a member; see node/identity/own_id.h. */
+/* peer.join: a machine with an empty directory asks to be a member; see node/host/identity/own_id.h. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,13 +7,13 @@
 #include "consensus/consensus.h"
 #include "node/calls/enroll.h"
 #include "node/calls/handlers.h"
-#include "node/identity/keyring.h"
-#include "node/identity/own_id.h"
-#include "node/membership/absent_member.h"
+#include "node/calls/server/server.h"
+#include "node/host/identity/keyring.h"
+#include "node/host/identity/own_id.h"
+#include "node/peers/relay/relay.h"
 #include "node/peers/self_report.h"
-#include "node/relay/relay.h"
+#include "node/quorum/membership/absent_member.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
 
 static void sink_member(struct sink *s, uint32_t id, const char *disk)
 {

@@ -13,9 +13,9 @@
 #include "base/text.h"
 #include "groupmgr/sets.h"
 #include "net/msgpack.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
 
 /* Maximum size of a list. It leaves space for the rest of the answer in a frame to a client. */
 enum { LIST_BYTES_MAX = 60 << 20, BATCH_PAUSE_MS = 1 };

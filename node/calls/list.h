@@ -10,7 +10,7 @@
 #define HOLDFAST_NODE_CALLS_LIST_H
 
 #include "groupmgr/groupmgr.h"
-#include "node/views/views.h"
+#include "node/status/views/views.h"
 
 struct api;
 struct rpc_request;

@@ -1,7 +1,6 @@
 /* The answer to node.metrics: what this daemon has counted (node/replica/metrics.h), and what its
  * replica shows, in the few fields that monitoring needs. The call never waits for other
  * nodes. Groups come in pages, so that no answer takes long to make. */
-#include "node/replica/metrics.h"
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/version.h"
@@ -9,20 +8,21 @@
 #include "groupmgr/sets.h"
 #include "node/calls/handlers.h"
 #include "node/calls/list.h"
-#include "node/config/config.h"
-#include "node/explain/attention.h"
-#include "node/inventory/standby.h"
+#include "node/calls/server/server.h"
+#include "node/checks/standby.h"
+#include "node/host/config/config.h"
 #include "node/peers/datagrams_serve.h"
 #include "node/peers/space.h"
+#include "node/replica/metrics.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
-#include "node/views/badge.h"
-#include "node/views/copy_metrics.h"
-#include "node/views/crash_loops.h"
-#include "node/views/parts.h"
-#include "node/views/quorum.h"
-#include "node/views/view_pair.h"
-#include "node/views/view_role.h"
+#include "node/status/views/badge.h"
+#include "node/status/views/copy_metrics.h"
+#include "node/status/views/crash_loops.h"
+#include "node/status/views/parts.h"
+#include "node/status/views/quorum.h"
+#include "node/status/views/view_pair.h"
+#include "node/status/views/view_role.h"
+#include "node/status/warnings/attention.h"
 
 /* With more resources than this, the metrics omit their states: too many time series. */
 enum { RESOURCES_SHOWN_MAX = 1000 };

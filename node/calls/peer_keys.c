@@ -1,10 +1,10 @@
-/* Checks and exchanges the TLS keys of peer nodes: see node/identity/keyring.h. */
+/* Checks and exchanges the TLS keys of peer nodes: see node/host/identity/keyring.h. */
 #include "base/error.h"
 #include "node/calls/handlers.h"
-#include "node/identity/keyring.h"
-#include "node/server/connection.h"
-#include "node/server/server.h"
-#include "node/server/tcp_listeners.h"
+#include "node/calls/server/connection.h"
+#include "node/calls/server/server.h"
+#include "node/calls/server/tcp_listeners.h"
+#include "node/host/identity/keyring.h"
 
 /* peer.keys: send the signature chain of this node's key to a peer that does not know the key. */
 void serve_key_claim(const struct request *r)

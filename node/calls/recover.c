@@ -7,13 +7,13 @@
 #include "base/memory.h"
 #include "consensus/consensus.h"
 #include "node/calls/handlers.h"
-#include "node/config/config.h"
-#include "node/membership/rollback.h"
-#include "node/membership/survey.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
+#include "node/quorum/membership/rollback.h"
+#include "node/quorum/membership/survey.h"
+#include "node/quorum/witness/disk/host.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
-#include "node/views/view_pair.h"
-#include "node/witness/host.h"
+#include "node/status/views/view_pair.h"
 
 /* A call that waits for its survey. */
 struct recovering {

@@ -8,15 +8,15 @@
 #include "base/format/reason.h"
 #include "base/text.h"
 #include "net/msgpack.h"
+#include "node/calls/commands/build.h"
 #include "node/calls/handlers.h"
-#include "node/commands/build.h"
-#include "node/membership/disk_witness.h"
-#include "node/relay/relay.h"
+#include "node/calls/server/deferred.h"
+#include "node/calls/server/limits.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
+#include "node/peers/relay/relay.h"
+#include "node/quorum/membership/disk_witness.h"
 #include "node/replica/replica.h"
-#include "node/server/deferred.h"
-#include "node/server/limits.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
 
 enum { READ_BYTES_MAX = 4 << 20 }; /* Limits the data that one registry.read returns. */
 

@@ -1,4 +1,4 @@
-/* Gives a node a new key (node/identity/keyring.h).
+/* Gives a node a new key (node/host/identity/keyring.h).
  *
  *   node.rekey  {name, replaces}  -> {key}
  *   peer.rekey  {replaces}        -> the same, of that node
@@ -11,10 +11,10 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/calls/handlers.h"
-#include "node/identity/keyring.h"
+#include "node/calls/server/server.h"
+#include "node/host/identity/keyring.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
 
 enum { REKEY_MS = 20000, TEXT_BYTES_MAX = sizeof(struct key_id_text) };
 

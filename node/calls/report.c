@@ -3,10 +3,10 @@
 #include "base/array.h"
 #include "base/error.h"
 #include "node/calls/handlers.h"
-#include "node/config/config.h"
+#include "node/calls/report/job.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
 #include "node/peers/peers.h"
-#include "node/report/job.h"
-#include "node/server/server.h"
 
 enum { PEER_TIMEOUT_MS = 5000 };
 

@@ -7,8 +7,8 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "node/relay/relay.h"
-#include "node/server/server.h"
+#include "node/calls/server/server.h"
+#include "node/peers/relay/relay.h"
 
 static const struct type_found *copy_type_search_result(const struct type_found *found,
                                                         struct arena *a)

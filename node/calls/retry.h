@@ -17,8 +17,8 @@
 #ifndef HOLDFAST_NODE_CALLS_RETRY_H
 #define HOLDFAST_NODE_CALLS_RETRY_H
 
+#include "node/calls/server/deferred.h"
 #include "node/calls/type_search.h"
-#include "node/server/deferred.h"
 
 struct retry {
     struct deferred *call;

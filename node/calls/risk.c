@@ -9,14 +9,14 @@
 #include "base/memory.h"
 #include "consensus/consensus.h"
 #include "node/calls/handlers.h"
-#include "node/explain/risk_view.h"
-#include "node/inventory/standby.h"
-#include "node/relay/relay.h"
+#include "node/calls/server/forecast_child.h"
+#include "node/calls/server/permissions.h"
+#include "node/calls/server/server.h"
+#include "node/calls/server/state_copy.h"
+#include "node/checks/standby.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/forecast_child.h"
-#include "node/server/permissions.h"
-#include "node/server/server.h"
-#include "node/server/state_copy.h"
+#include "node/status/views/risk_view.h"
 
 enum {
     PAUSE_FACTOR = 9, /* Pause between forecast runs, as a multiple of their CPU time. */

@@ -9,14 +9,14 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "net/tls/tls.h"
+#include "node/calls/commands/build.h"
 #include "node/calls/handlers.h"
-#include "node/commands/build.h"
-#include "node/config/config.h"
-#include "node/membership/absent_member.h"
+#include "node/calls/server/ask_all_nodes.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
 #include "node/peers/peers.h"
+#include "node/quorum/membership/absent_member.h"
 #include "node/replica/replica.h"
-#include "node/server/ask_all_nodes.h"
-#include "node/server/server.h"
 
 enum { DAY_MS = 24 * 3600 * 1000, CALLERS_MAX = 1000, CONFLICT_BYTES_MAX = 600 };
 

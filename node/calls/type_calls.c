@@ -5,16 +5,16 @@
 
 #include "base/error.h"
 #include "net/msgpack.h"
+#include "node/calls/commands/build.h"
 #include "node/calls/handlers.h"
 #include "node/calls/retry.h"
+#include "node/calls/server/deferred.h"
+#include "node/calls/server/disk_prediction.h"
+#include "node/calls/server/server.h"
 #include "node/calls/type_search.h"
-#include "node/commands/build.h"
-#include "node/relay/relay.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/server/deferred.h"
-#include "node/server/disk_prediction.h"
-#include "node/server/server.h"
-#include "node/types/type_names.h"
+#include "node/services/types/type_names.h"
 #include "resources/schema/types.h"
 
 enum { CATCH_UP_MS = 2000 };

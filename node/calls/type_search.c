@@ -11,12 +11,12 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/calls/handlers.h"
-#include "node/inventory/installed_types.h"
-#include "node/inventory/type_report.h"
+#include "node/calls/server/server.h"
 #include "node/peers/inquiry.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
-#include "node/types/type_names.h"
+#include "node/services/types/installed_types.h"
+#include "node/services/types/type_names.h"
+#include "node/services/types/type_report.h"
 
 enum { POLL_MS = 20, DIAL_MS = 1000, SCAN_MS = 4000, DESCRIBE_TRIES = 3 };
 

@@ -6,19 +6,19 @@
 #include <uv.h>
 
 #include "net/msgpack.h"
+#include "node/calls/server/server.h"
+#include "node/calls/server/state_copy.h"
 #include "node/calls/whatif_types.h"
-#include "node/explain/group_changes.h"
-#include "node/explain/prediction.h"
-#include "node/explain/reservations.h"
-#include "node/server/server.h"
-#include "node/server/state_copy.h"
-#include "node/views/views.h"
+#include "node/status/forecast/group_changes.h"
+#include "node/status/forecast/prediction.h"
+#include "node/status/views/views.h"
+#include "node/status/warnings/reservations.h"
 
 /* One step of a dry run, converted to a command on the event loop. */
 struct built {
     struct bytes command; /* The encoded command; nil if the step only waits. */
     char *warning;        /* The step's warning for the caller, or NULL; owned. */
-    char *root_warning;   /* What node/validate/root_warning.h adds to it, or NULL; owned. */
+    char *root_warning;   /* What node/calls/validate/root_warning.h adds to it, or NULL; owned. */
 };
 
 struct recorded_lock {

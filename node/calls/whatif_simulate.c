@@ -10,14 +10,14 @@
 #include "groupmgr/promotion.h"
 #include "groupmgr/sets.h"
 #include "groupmgr/state/placement/guest_memory.h"
+#include "node/calls/commands/build.h"
 #include "node/calls/whatif_private.h"
-#include "node/commands/build.h"
-#include "node/explain/settings_warnings.h"
-#include "node/explain/startable.h"
-#include "node/types/groups_together.h"
-#include "node/views/disk_verdict.h"
-#include "node/views/locks.h"
-#include "node/views/move_blockers.h"
+#include "node/services/types/groups_together.h"
+#include "node/status/views/disk_verdict.h"
+#include "node/status/views/locks.h"
+#include "node/status/views/move_blockers.h"
+#include "node/status/warnings/settings_warnings.h"
+#include "node/status/warnings/startable.h"
 
 enum {
     CHANGES_MAX = 4000, /* Most events listed in the 4 MiB answer; the rest are counted. */

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
 #include "resources/schema/types.h"
 
 static const char *get_agent_type_created_by_step(const struct value *step)

@@ -1,13 +1,13 @@
-/* witness.poll (node/witness/host.h), and witness.step (node/witness/steps.h), which the called
+/* witness.poll (node/quorum/witness/disk/host.h), and witness.step (node/quorum/witness/disk/steps.h), which the called
  * node passes on to the named node as peer.witness. */
 #include "api/witness.h"
 
 #include "base/error.h"
 #include "node/calls/handlers.h"
+#include "node/calls/server/server.h"
 #include "node/peers/peers.h"
-#include "node/server/server.h"
-#include "node/views/quorum.h"
-#include "node/witness/host.h"
+#include "node/quorum/witness/disk/host.h"
+#include "node/status/views/quorum.h"
 
 void serve_witness_poll(const struct request *r)
 {

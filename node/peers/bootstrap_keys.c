@@ -7,9 +7,9 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "net/rpc/rpc.h"
-#include "node/config/config.h"
-#include "node/identity/keyring.h"
-#include "node/identity/peer_ids.h"
+#include "node/host/config/config.h"
+#include "node/host/identity/keyring.h"
+#include "node/host/identity/peer_ids.h"
 #include "node/peers/peers.h"
 
 enum { RETRY_MS = 100, RETRY_MS_MAX = 1000, CALL_MS = 2000, REFUSAL_BYTES_MAX = 400 };

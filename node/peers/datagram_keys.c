@@ -13,7 +13,7 @@
 #include <sys/random.h>
 
 #include "base/error.h"
-#include "node/identity/keyring.h"
+#include "node/host/identity/keyring.h"
 #include "node/peers/datagrams_private.h"
 
 enum { ASK_AGAIN_MS = 5000, ASK_AFTER_REFUSAL_MS = 500 };

@@ -2,7 +2,7 @@
 
 #include <sys/param.h>
 
-#include "node/identity/keyring.h"
+#include "node/host/identity/keyring.h"
 #include "node/peers/private.h"
 
 enum { PAUSE_TIMES = 8, PAUSE_MS_PER_NODE = 100, DIAL_MS_MAX = 1000, SPREAD_MS = 500 };

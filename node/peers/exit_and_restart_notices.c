@@ -24,12 +24,12 @@
 #include "net/client/client.h"
 #include "net/message.h"
 #include "net/name_cache.h"
+#include "node/host/identity/keyring.h"
+#include "node/host/identity/own_id.h"
 #include "node/host/loop_priority.h"
 #include "node/host/notify.h"
 #include "node/host/peers_file.h"
 #include "node/host/small_file.h"
-#include "node/identity/keyring.h"
-#include "node/identity/own_id.h"
 #include "resources/link/monitor_protocol.h"
 
 enum {

@@ -21,7 +21,7 @@
 
 #include <stdbool.h>
 
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 
 /* End the monitor, and tell another node. Blocks for at most 15 s until the monitor has ended. Then
  * blocks until one node has answered or all nodes were called. Does nothing if the daemon has

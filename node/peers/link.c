@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "consensus/storage/epoch.h"
 #include "groupmgr/groupmgr.h"
-#include "node/identity/keyring.h"
+#include "node/host/identity/keyring.h"
 #include "node/peers/private.h"
 
 enum {

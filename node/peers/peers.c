@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "net/tls/check_own_certificate.h"
-#include "node/identity/keyring.h"
+#include "node/host/identity/keyring.h"
 #include "node/peers/datagrams_private.h"
 #include "node/peers/private.h"
 

@@ -4,7 +4,7 @@
  *   peer.keys      before the hello, if the node has shown a key that is not listed: {vouchers}
  *   peer.hello     first on each connection: {id, disk, epoch, level, version}, with the functional
  *                  level in force, and {only_marks}: why no other call is taken from this node;
- *                  on TLS also {keys}, that node's list of keys (node/identity/keyring.h), and
+ *                  on TLS also {keys}, that node's list of keys (node/host/identity/keyring.h), and
  *                  {certificate_until_ms}
  *   peer.propose   {code, index, detail}
  *   peer.barrier   {position}; with `glance`, a settled leader answers without a barrier
@@ -12,14 +12,14 @@
  *   peer.agent     nil: this node has that fence agent, and can use it
  *   peer.type, peer.control: see node/calls/type_search.c and node/calls/control.c
  *   peer.datagram, peer.datagram_key: see node/peers/datagrams_serve.h
- *   peer.connections: see node/resets/resets.h
+ *   peer.connections: see node/services/resets/resets.h
  *   peer.seen, peer.unlisted: see node/calls/access.c and node/calls/secure.c
- *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/membership/rollback.h,
+ *   peer.mark, peer.watchdog, peer.output, peer.trouble: see node/quorum/membership/rollback.h,
  * node/calls/fence_watchdog.c, node/calls/resource_logs.c and node/peers/self_report.h
  *
  * Notifications: peer.renew, and peer.renewed if that was accepted; peer.digest, the digest of the
- * sender's copy of the state; peer.reached (node/membership/rollback.h), peer.exposed
- * (node/peers/self_report.h), peer.lacks (node/inventory/standby.h), peer.majority_ends
+ * sender's copy of the state; peer.reached (node/quorum/membership/rollback.h), peer.exposed
+ * (node/peers/self_report.h), peer.lacks (node/checks/standby.h), peer.majority_ends
  * (node/stop.c); peer.listed, the leader's list of keys.
  *
  * There is one connection to each other node. It is made when first needed, and again 100 ms after
@@ -59,7 +59,7 @@ struct peers_config {
     uint32_t epoch;                 /* Epoch of the cluster: consensus/storage/epoch.h. */
     uint64_t founders;              /* consensus/storage/bootstrap_id.h. */
     unsigned level_max;             /* The highest functional level that this node knows. */
-    unsigned lease_ms, election_ms; /* In this node's file: see node/lease/length.c. */
+    unsigned lease_ms, election_ms; /* In this node's file: see node/quorum/lease/length.c. */
     unsigned connect_timeout_ms;
     unsigned user_timeout_ms;
     /* HOST:PORT of a node (borrowed); NULL: not known; "": the node is gone for good. */

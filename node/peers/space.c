@@ -13,7 +13,7 @@
 #include "consensus/third_vote.h"
 #include "net/housekeeping.h"
 #include "net/msgpack.h"
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 #include "node/peers/self_report.h"
 #include "node/replica/replica.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
-#include "node/stories/story.h"
+#include "node/replica/history/story.h"
 
 struct metrics;
 struct rpc_request;

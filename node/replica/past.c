@@ -11,7 +11,7 @@
 #include "base/memory.h"
 #include "consensus/storage/history.h"
 #include "net/msgpack.h"
-#include "node/stories/stories.h"
+#include "node/replica/history/stories.h"
 
 struct past {
     struct past_moment at;

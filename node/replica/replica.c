@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "groupmgr/check.h"
 #include "net/msgpack.h"
-#include "node/stories/stories.h"
+#include "node/replica/history/stories.h"
 
 enum { MARKS_MAX = 64, RECALLED_MAX = 2 * NODES_MAX };
 

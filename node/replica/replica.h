@@ -18,7 +18,7 @@
 #include "consensus/consensus.h"
 #include "groupmgr/groupmgr.h"
 #include "node/replica/digest_vote.h"
-#include "node/stories/story.h"
+#include "node/replica/history/story.h"
 
 struct story_log;
 struct replica;
@@ -82,7 +82,7 @@ uint64_t replica_origin(const struct replica *r);
 void replica_set_live(struct replica *r);
 bool replica_is_live(const struct replica *r);
 
-/* The present rest of the log (node/lease/idle_log.h). All zero if the log does not rest. */
+/* The present rest of the log (node/quorum/lease/idle_log.h). All zero if the log does not rest. */
 struct replica_rest {
     uint64_t from_ms;  /* The cluster's time when it began, */
     uint64_t began_ms; /* and the boot time. */

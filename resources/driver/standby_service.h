@@ -3,7 +3,7 @@
  *
  * An expired certificate or a read-only directory may be harmless, since the service may not use
  * the one, or not write to the other. So a check whose input has `observe` only prints what it
- * sees, and the daemon compares that with what the owner sees (node/inventory/standby_compare.h):
+ * sees, and the daemon compares that with what the owner sees (node/checks/standby_compare.h):
  *
  *   seen=KEY VALUE TEXT
  *

@@ -2,7 +2,7 @@
  * and that this command has not run. Such a service lives in another daemon, such as a container
  * engine, which may bring it back at a boot. The cleanup records of holds.h are gone by then, so
  * the note is a durable file: DIR/started/ID-BOOT, a MessagePack map. A note of an earlier boot is
- * *stale*, and node/boot_stops/ has the stop command run for it.
+ * *stale*, and node/checks/unmanaged/ has the stop command run for it.
  *
  *   {type, resource, id, timeout_ms, ...}   Each type adds what its stop command needs.
  *

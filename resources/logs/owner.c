@@ -83,7 +83,7 @@ void log_assign_owner(const char *path, uint64_t id)
 }
 
 /* Remove the link with the service's name last: as long as this link exists, the daemon's next
- * search for old logs finds the remaining files (node/executor/service_logs.c). */
+ * search for old logs finds the remaining files (node/services/executor/service_logs.c). */
 void log_remove(const char *path)
 {
     remove_log_data_files(path);

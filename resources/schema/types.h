@@ -14,7 +14,7 @@
 
 enum type_property_kind { TYPE_SZ, TYPE_DWORD, TYPE_MULTI_SZ };
 
-/* What root does with the files that a text property names. node/root_risks/ warns if another user
+/* What root does with the files that a text property names. node/checks/root_risks/ warns if another user
  * can change them. "The service's user" is the property User, and root if the type has none. */
 enum root_use {
     ROOT_USE_UNSTATED,    /* A unit test refuses this for the text properties of built-in types. */

@@ -19,9 +19,9 @@
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 #include "net/msgpack.h"
-#include "node/server/forecast_child.h"
-#include "node/stories/stories.h"
-#include "node/views/views.h"
+#include "node/calls/server/forecast_child.h"
+#include "node/replica/history/stories.h"
+#include "node/status/views/views.h"
 
 enum { NODES = 64, GROUPS = 8000, RESOURCES = 5, SAMPLES = 2000, STEP_MS = 1 };
 enum { DRAIN_RATIO_MAX = 4 }; /* The bound of measure_drains(). */

@@ -7,9 +7,9 @@
 #include "consensus/consensus_private.h"
 #include "net/msgpack.h"
 #include "node/calls/handlers.h"
-#include "node/config/config.h"
+#include "node/calls/server/server.h"
+#include "node/host/config/config.h"
 #include "node/replica/replica.h"
-#include "node/server/server.h"
 #include "tests/fuzz/fuzz.h"
 
 #define PLANTED "0pen-sesame"

@@ -1,5 +1,5 @@
 /* A fuzz target for the configuration file. A file is taken or refused, and a refusal says why. */
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 
 #include "tests/fuzz/fuzz.h"
 

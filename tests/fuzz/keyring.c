@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/digest.h"
-#include "node/identity/key_store.h"
+#include "node/host/identity/key_store.h"
 #include "tests/fuzz/fuzz.h"
 
 static void try_text(const char *text)

@@ -3,8 +3,8 @@
 #include "resources/types/ocf/metadata.h"
 
 #include "net/msgpack.h"
-#include "node/fencing/agent_metadata.h"
-#include "node/types/type_names.h"
+#include "node/quorum/fencing/agent_metadata.h"
+#include "node/services/types/type_names.h"
 #include "tests/fuzz/fuzz.h"
 
 static void try_ocf(const char *xml, size_t len, struct arena *a)

@@ -1,4 +1,4 @@
-/* Direct lease renewal (node/lease/direct.h): one incarnation, three voters, and a leader.
+/* Direct lease renewal (node/quorum/lease/direct.h): one incarnation, three voters, and a leader.
  *
  * The model has no clock. It follows one request, sent at any moment s, and ends when the lease of
  * that request would. A time that was noted at or after s is "fresh": a wait of 1.01 L from it

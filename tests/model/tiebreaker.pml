@@ -1,4 +1,4 @@
-/* The rounds of two nodes (node/tiebreaker/round.h): a round has at most one winner, the winner
+/* The rounds of two nodes (node/quorum/witness/pair/round.h): a round has at most one winner, the winner
  * has every committed change, and no service runs twice.
  *
  * A round is won through a store, or with FENCING by seeing the other node off, or because the
@@ -47,7 +47,7 @@ bit read_own[2];  /* The node has read that the claim of its round is its own. *
 #endif
 
 #ifdef LEASES
-/* Node 0 runs a service, which node 1 may take (node/lease/direct.h). */
+/* Node 0 runs a service, which node 1 may take (node/quorum/lease/direct.h). */
 bit suspected;  /* The command node-suspect is committed. */
 bit applied[2]; /* The node has applied it. */
 bit current[2]; /* The daemon has passed a read barrier. */

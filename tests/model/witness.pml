@@ -1,4 +1,4 @@
-/* Two nodes that arbitrate for the disk of their witness: node/witness/arbitration.h.
+/* Two nodes that arbitrate for the disk of their witness: node/quorum/witness/disk/arbitration.h.
  *
  * There is no clock. Any process can pause before any step, and every timeout can expire at any
  * moment. A holder may leave any challenger's key alone, so it may also yield to a higher rank,

@@ -1,8 +1,8 @@
-/* Holds the story log (node/stories/) against the state after each command of each scenario: its
+/* Holds the story log (node/replica/history/) against the state after each command of each scenario: its
  * stories must miss no trouble, and must end when the trouble does. */
-#include "node/stories/stories.h"
+#include "node/replica/history/stories.h"
 
-#include "node/stories/text.h"
+#include "node/replica/history/text.h"
 #include "tests/scenarios/stage.h"
 
 static bool is_as_wanted(const struct group *g)

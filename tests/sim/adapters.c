@@ -1,12 +1,12 @@
-/* The network adapters of a machine (node/inventory/adapters.h): eth0 carries the cluster, and eth1
+/* The network adapters of a machine (node/network/adapters.h): eth0 carries the cluster, and eth1
  * is there, without a link, or gone. Without the feature `linked`, nodes say nothing of their
  * interfaces. */
-#include "node/inventory/adapters.h"
+#include "node/network/adapters.h"
 
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "node/inventory/neighbour_probe.h"
+#include "node/network/neighbour_probe.h"
 #include "tests/sim/redirect.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/switches.h"

@@ -12,8 +12,8 @@
 
 #include <raft.h>
 
-#include "node/membership/generation_file.h"
-#include "node/tiebreaker/record.h"
+#include "node/quorum/membership/generation_file.h"
+#include "node/quorum/witness/pair/record.h"
 #include "tests/sim/sim.h"
 
 /* generation_store.c. */

@@ -1,7 +1,7 @@
 /* Simulated nodes run no drivers, so the release after a deletion gets no answer. */
 #include "base/error.h"
-#include "node/disks/disks.h"
-#include "node/disks/step.h"
+#include "node/calls/disks/disks.h"
+#include "node/calls/disks/step.h"
 
 void disk_step_run(struct api *api, uint32_t node, const struct bytes *order, unsigned limit_ms,
                    disk_step_done done, void *data)

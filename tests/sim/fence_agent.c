@@ -3,7 +3,7 @@
  * An agent is a process of its machine. It asks a device, which acts some time later,
  * whatever has become of the agent by then: a power switch that was told to switch
  * does. With its daemon the agent dies, but some leave a child that goes on, since
- * setpriv's signal reaches one process only (node/fencing/fence_agent.h).
+ * setpriv's signal reaches one process only (node/quorum/fencing/fence_agent.h).
  *
  * What goes wrong stands in the device's parameters, in per mille of the calls: it
  * `fails`, `hangs` until its time-out, acts and does not answer (`lost`), says done and
@@ -12,7 +12,7 @@
  *
  * The plug "n3" is the power button of a machine, "n3.1" and "n3.2" are the outlets of its
  * two power supplies: with both off it is off. Each does one thing after the other. */
-#include "node/fencing/fence_agent.h"
+#include "node/quorum/fencing/fence_agent.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -13,7 +13,7 @@
 #include "groupmgr/tracked_check.h"
 #include "net/msgpack.h"
 #include "node/daemon.h"
-#include "node/executor/suspension.h"
+#include "node/services/executor/suspension.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
@@ -182,7 +182,7 @@ static bool is_being_fenced(uint32_t id)
 }
 
 /* An evicted voter that the others still need: the leader's log says so, and that its daemon is to
- * run on (node/membership/members.c). */
+ * run on (node/quorum/membership/members.c). */
 static bool still_votes(const struct machine *m)
 {
     const struct machine *boss = leader();

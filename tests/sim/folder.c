@@ -1,5 +1,5 @@
 /* The small files in a node's data directory, by their names: node/host/small_file.h, and what
- * node/identity/own_id.c asks of the C library. Each is written whole and at once. */
+ * node/host/identity/own_id.c asks of the C library. Each is written whole and at once. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,11 +1,11 @@
-/* node/membership/generation_file.h on a simulated machine.
+/* node/quorum/membership/generation_file.h on a simulated machine.
  *
  * What would be in the file DATA/marks is `machine->disk->marks`: plain data, of which a copy is
  * a backup. To set a directory back, copy it together with the rest of struct disk, while no daemon
  * runs on the machine, and set `copied` if the files were restored one by one (as tar does)
  * rather than as an image. Such a node is refused by the others: its daemon then calls
  * data_dir_condemn() and exits with EXIT_UNUSABLE. */
-#include "node/membership/generation_file.h"
+#include "node/quorum/membership/generation_file.h"
 
 #include "base/error.h"
 #include "tests/sim/disk.h"

@@ -1,5 +1,5 @@
-/* Simulated nodes have no libvirt (node/unmanaged/guest_gate.h). */
-#include "node/unmanaged/guest_gate.h"
+/* Simulated nodes have no libvirt (node/checks/unmanaged/guest_gate.h). */
+#include "node/checks/unmanaged/guest_gate.h"
 
 #include <stddef.h>
 

@@ -1,5 +1,5 @@
-/* node/server/limits.h without limits: simulated work takes no time, and connections no room. */
-#include "node/server/limits.h"
+/* node/calls/server/limits.h without limits: simulated work takes no time, and connections no room. */
+#include "node/calls/server/limits.h"
 
 #include "net/rpc/gate.h"
 

@@ -1,6 +1,6 @@
-/* The quick probes of a machine's ports (node/links/link_probe.h). A machine answers unless its
+/* The quick probes of a machine's ports (node/network/link_probe.h). A machine answers unless its
  * port or the asker's is dead. The addresses are 10.NETWORK.0.MACHINE. */
-#include "node/links/link_probe.h"
+#include "node/network/link_probe.h"
 
 #include "tests/sim/sim.h"
 #include "tests/sim/switches.h"

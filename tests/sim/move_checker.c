@@ -1,11 +1,11 @@
-/* Answers the checks before planned moves (node/moves/checker.h) without asking the target. The
+/* Answers the checks before planned moves (node/checks/move_checker.h) without asking the target. The
  * number of a check decides how long it takes, and whether a healthy target is found unfit. */
-#include "node/moves/checker.h"
+#include "node/checks/move_checker.h"
 
 #include <stdlib.h>
 
 #include "groupmgr/move_check.h"
-#include "node/relay/relay.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
 #include "tests/sim/sim.h"
 

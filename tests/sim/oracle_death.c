@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "node/daemon_private.h"
-#include "node/lease/pulse_private.h"
+#include "node/quorum/lease/pulse_private.h"
 #include "resources/link/monitor_link.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
@@ -196,7 +196,7 @@ static uint64_t later_of(uint64_t a_ns, uint64_t b_ns)
 /* Get the time until which `leader` listens, if the node that it waits for went at `gone_ns`. */
 static uint64_t listens_until(const struct process *leader, uint64_t gone_ns, uint64_t patience)
 {
-    /* It listens for a while before it takes anybody for gone (node/lease/lead_leases.c). */
+    /* It listens for a while before it takes anybody for gone (node/quorum/lease/lead_leases.c). */
     uint64_t until = since.lead_ns + 2 * (uint64_t)leader->machine->config->timing.election_ms * MS;
 
     /* What it found in its log when it began might have come just then: after a power cut of all,
@@ -219,7 +219,7 @@ static void judge_gone(const struct node *n, const struct machine *m)
     uint64_t due =
         later_of(gone, later_of(leader->sent_entries_ns, sim.datagram_ns[m->id])) + patience;
     uint64_t listened = listens_until(leader, gone, patience);
-    /* Leases that were granted two configurations ago are waited out (node/lease/direct.h). */
+    /* Leases that were granted two configurations ago are waited out (node/quorum/lease/direct.h). */
     uint64_t waited = since.configured_ns[1] + patience;
     /* A leader takes up what it has heard, and looks, with each pulse. */
     uint64_t pulse = leader->machine->config->timing.pulse_ms * MS, grace = pulse + LATE_MS * MS;

@@ -6,7 +6,7 @@
 #include "node/daemon_private.h"
 #include "tests/sim/oracle.h"
 
-/* Longer than a question to a node that has just died (node/membership/rollback.c), and an
+/* Longer than a question to a node that has just died (node/quorum/membership/rollback.c), and an
  * election. */
 enum { PATIENCE_S = 8, LOOK_MS = 100 };
 

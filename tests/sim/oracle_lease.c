@@ -1,4 +1,4 @@
-/* Direct renewals (node/lease/direct.h):
+/* Direct renewals (node/quorum/lease/direct.h):
  * - an incarnation that was declared down for silence gets no lease afterwards;
  * - disks, elections and changes of members cost no lease while the daemons of a node and of a
  *   majority run and reach each other;
@@ -7,7 +7,7 @@
 
 #include "consensus/consensus_private.h"
 #include "node/daemon_private.h"
-#include "node/lease/pulse_private.h"
+#include "node/quorum/lease/pulse_private.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 

@@ -1,7 +1,7 @@
 /* Functional levels: no node is given what its programs do not know. */
 #include <inttypes.h>
 
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 #include "tests/sim/oracle.h"
 
 static unsigned level; /* By the last command that was applied first. */

@@ -5,7 +5,7 @@
 
 #include "consensus/third_vote.h"
 #include "node/daemon.h"
-#include "node/tiebreaker/status.h"
+#include "node/quorum/witness/pair/status.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/pair.h"

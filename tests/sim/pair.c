@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "node/daemon.h"
-#include "node/tiebreaker/status.h"
+#include "node/quorum/witness/pair/status.h"
 #include "tests/sim/member.h"
 #include "tests/sim/store.h"
 

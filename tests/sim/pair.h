@@ -1,4 +1,4 @@
-/* A pair: two nodes with a tiebreaker (node/tiebreaker/tiebreaker.h), the feature `pairs`.
+/* A pair: two nodes with a tiebreaker (node/quorum/witness/pair/tiebreaker.h), the feature `pairs`.
  *
  * n1 and n2 found the cluster. A third machine, if the history has one, is away until it arrives
  * with an empty data directory. */

@@ -1,13 +1,13 @@
-/* Simulated nodes probe nothing (node/probes/probes.h). Once in each incarnation, a node reports
+/* Simulated nodes probe nothing (node/checks/unmanaged/probes.h). Once in each incarnation, a node reports
  * the stop of an unmanaged instance of a resource with UnmanagedAction=stop, if it may stop one. */
-#include "node/probes/probes.h"
+#include "node/checks/unmanaged/probes.h"
 
 #include <stdlib.h>
 
 #include "groupmgr/unmanaged.h"
-#include "node/executor/executor.h"
-#include "node/relay/relay.h"
+#include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
+#include "node/services/executor/executor.h"
 #include "tests/sim/sim.h"
 
 enum { DELAY_MS = 300, REPORT_MS = 10000 };

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "consensus/storage/epoch.h"
 #include "consensus/transport/transport.h"
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 #include "tests/sim/process.h"
 #include "tests/sim/raft_io.h"
 

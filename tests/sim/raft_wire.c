@@ -6,7 +6,7 @@
 #include "consensus/transport/private.h"
 #include "consensus/transport/wire1_socket.h"
 #include "net/rpc/rpc.h"
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/process.h"
 #include "tests/sim/raft_io.h"

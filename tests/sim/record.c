@@ -1,6 +1,6 @@
-/* node/tiebreaker/record.h on a simulated disk. A write takes effect at once, and returns after the
+/* node/quorum/witness/pair/record.h on a simulated disk. A write takes effect at once, and returns after the
  * time of an fsync, so a crash may come between the two. */
-#include "node/tiebreaker/record.h"
+#include "node/quorum/witness/pair/record.h"
 
 #include "base/error.h"
 #include "tests/sim/disk.h"

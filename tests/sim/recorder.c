@@ -1,5 +1,5 @@
-/* Simulated nodes record no starts (node/observe/recorder.h). */
-#include "node/observe/recorder.h"
+/* Simulated nodes record no starts (node/checks/files/recorder.h). */
+#include "node/checks/files/recorder.h"
 
 #include <stddef.h>
 

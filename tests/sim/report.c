@@ -1,6 +1,6 @@
-/* Replaces node/report/job.c: simulated nodes have no logs to collect. */
+/* Replaces node/calls/report/job.c: simulated nodes have no logs to collect. */
 #include "base/error.h"
-#include "node/report/job.h"
+#include "node/calls/report/job.h"
 
 void report_job_serve(const struct request *r)
 {

@@ -1,5 +1,5 @@
-/* Simulated machines have no TCP clients (node/resets/resets.h). */
-#include "node/resets/resets.h"
+/* Simulated machines have no TCP clients (node/services/resets/resets.h). */
+#include "node/services/resets/resets.h"
 
 #include <stdlib.h>
 

@@ -1,6 +1,6 @@
 /* Simulated resources have no processes, so no caller is recognized as a service. The simulated
  * clients pass the API by, and say themselves that they are one. */
-#include "node/executor/service_process.h"
+#include "node/services/executor/service_process.h"
 
 #include "resources/guardian/guardian.h"
 

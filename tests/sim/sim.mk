@@ -7,9 +7,9 @@
 # tests/sim replaces these directories, except for the comparison of paths in mount_table.c,
 # and for the clocks of resources.
 SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds guardian driver handler)
-SIM_SOURCES  := $(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%), \
-    $(call sources,base net consensus resources api node)) resources/holds/mount_table.c \
-    resources/handler/resource_clock.c $(GROUPMGR_SOURCES)
+SIM_SOURCES  := $(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%) resources/types/% $(STORE_SOURCES)/%, \
+    $(call sources,base net consensus resources api node)) $(wildcard resources/types/*.c) resources/holds/mount_table.c \
+    resources/handler/resource_clock.c $(call sources,groupmgr)
 SIM_PRODUCT  := $(call archive,sim/product,$(SIM_SOURCES),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log_position_report cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
@@ -36,17 +36,17 @@ $(call sim_flags,consensus/guard/commit.c,-DTURN_BYTES=400)
 $(call sim_flags,consensus/state_machine.c,-DAT_ONCE_BYTES=800 -DLATER_BYTES=400)
 $(call sim_flags,groupmgr/state/record.c groupmgr/state/session.c,-DFULL_TABLE_LOG2=5U)
 $(call sim_flags,groupmgr/rules/recovery/rescue.c,-DGROUPS_A_TURN=2)
-$(call sim_flags,node/executor/queue.c,-DLOOKS_A_TURN=5)
+$(call sim_flags,node/services/executor/queue.c,-DLOOKS_A_TURN=5)
 $(call sim_flags,$(addprefix consensus/guard/,guard_messages.c resend.c split_entries.c),-DPART_BYTES=2000)
 $(call sim_flags,consensus/transport/snapshot_send.c,-DSNAPSHOT_CHUNK_BYTES=700)
-$(call sim_flags,groupmgr/state/session.c groupmgr/restore.c node/relay/relay_changes.c \
+$(call sim_flags,groupmgr/state/session.c groupmgr/restore.c node/peers/relay/relay_changes.c \
     node/calls/query.c,-include tests/sim/session_limits.h)
 $(BUILD)/tests/sim/client.o $(BUILD)/tests/sim/generate.o: LAST += -include tests/sim/session_limits.h
 $(call sim_flags,node/calls/risk.c,-include tests/sim/no_cpu_time.h)
 
 # The files whose file operations are redirected, too: see redirect.h.
-$(call sim_flags,$(addprefix node/identity/,own_id.c join_client.c key_store.c) node/host/data_dir.c \
-    node/membership/recovery.c,-DSIM_FOLDER)
+$(call sim_flags,$(addprefix node/host/identity/,own_id.c join_client.c key_store.c) node/host/data_dir.c \
+    node/quorum/membership/recovery.c,-DSIM_FOLDER)
 $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: FIRST += -DSIM_FOLDER
 $(call sim_flags,resources/link/monitor_link.c resources/monitor/lease.c resources/monitor/watchdog.c \
     node/host/data_dir.c,-DSIM_FILES)

@@ -1,7 +1,7 @@
-/* Simulated nodes run no standby checks (node/inventory/standby.h), and no standing ones. */
-#include "node/inventory/standby.h"
+/* Simulated nodes run no standby checks (node/checks/standby.h), and no standing ones. */
+#include "node/checks/standby.h"
 
-#include "node/validate/standing.h"
+#include "node/calls/validate/standing.h"
 #include "tests/sim/sim.h"
 
 struct standby *standby_open(const struct standby_config *config)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/tiebreaker/store.h"
+#include "node/quorum/witness/pair/store.h"
 
 enum { OBJECTS_MAX = 1024, HUNG_LOOK_MS = 100, SLOW_MS_MAX = 8000 };
 

@@ -1,4 +1,4 @@
-/* The share or bucket of a pair, behind node/tiebreaker/store.h. It keeps the promises that
+/* The share or bucket of a pair, behind node/quorum/witness/pair/store.h. It keeps the promises that
  * docs/guarantees.md asks for: a creation is atomic, and nothing is ever restored. */
 #ifndef HOLDFAST_SIM_STORE_H
 #define HOLDFAST_SIM_STORE_H

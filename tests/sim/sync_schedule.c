@@ -1,5 +1,5 @@
-/* Simulated nodes have no libvirt (node/guests/sync_schedule.h). */
-#include "node/guests/sync_schedule.h"
+/* Simulated nodes have no libvirt (node/calls/guests/sync_schedule.h). */
+#include "node/calls/guests/sync_schedule.h"
 
 struct sync_schedule *sync_schedule_open(const struct standby_config *config,
                                          struct standby *standby, struct guest_tasks *tasks)

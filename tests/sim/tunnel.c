@@ -1,5 +1,5 @@
-/* Simulated guests migrate without tunnels (node/tunnel/calls.h), so no node makes these calls. */
-#include "node/tunnel/calls.h"
+/* Simulated guests migrate without tunnels (node/calls/tunnel/calls.h), so no node makes these calls. */
+#include "node/calls/tunnel/calls.h"
 
 #include <stdlib.h>
 

@@ -2,7 +2,7 @@
  * tests/machines/types/test_disk_witness.py cover it. */
 #include "base/error.h"
 #include "net/rpc/rpc.h"
-#include "node/witness/host.h"
+#include "node/quorum/witness/disk/host.h"
 
 struct witness_host *witness_host_open(const struct witness_host_config *config)
 {

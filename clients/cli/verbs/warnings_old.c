@@ -1,5 +1,5 @@
 /* COMPAT(level 2): derives the warnings that the CLI of that release gave, since its nodes lack
- * cluster.attention. Add new warnings to node/explain/attention.h, not here. */
+ * cluster.attention. Add new warnings to node/status/warnings/attention.h, not here. */
 #include <string.h>
 
 #include "base/clock.h"

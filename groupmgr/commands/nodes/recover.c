@@ -2,7 +2,7 @@
  * epoch.
  *
  * Only that node applies the command: its raft configuration has already been cut down to it alone
- * (node/membership/recovery.h), so no other node could agree or object. All other members are
+ * (node/quorum/membership/recovery.h), so no other node could agree or object. All other members are
  * *vacant* from then on (replace.c): their data is of the former epoch, and they come back with
  * empty directories, under their names. So their settings stay, and so do groups that only they may
  * own. The remaining node owns all other groups. The remaining node's incarnation is over, too: its

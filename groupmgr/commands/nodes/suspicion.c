@@ -1,6 +1,6 @@
 /* Suspicion: the step before a node that renews its lease with the voters is declared down. Its
  * renewals are not in the log, so the log must first order the voters to stop granting them
- * (node/lease/direct.h). A suspicion changes no group and is no event. */
+ * (node/quorum/lease/direct.h). A suspicion changes no group and is no event. */
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/nodes/node_life.h"
 #include "groupmgr/state/digest.h"

@@ -13,7 +13,7 @@
 #include "groupmgr/veto.h"
 
 enum {
-    /* Approximate time for a node to detect a dead switch port: node/paths/reachability.h. */
+    /* Approximate time for a node to detect a dead switch port: node/peers/paths/reachability.h. */
     DETECTION_MS = 4000,
     /* When a switch fails or returns for all nodes, their reports are up to this far apart. */
     DELAY_MS_MIN = 3000,
@@ -22,7 +22,7 @@ enum {
     GUEST_RETRY_MS = 5 * 60 * 1000, /* Each attempt to move a guest pauses it. */
 };
 
-/* From QUICK_LINK_LEVEL on, a node needs seven or eight probes: node/links/link_watch.h. */
+/* From QUICK_LINK_LEVEL on, a node needs seven or eight probes: node/network/link_watch.h. */
 static uint32_t port_detection_ms(const struct cluster *c)
 {
     return c->level >= QUICK_LINK_LEVEL ? c->settings.link_probe_ms * 15 / 2 : DETECTION_MS;

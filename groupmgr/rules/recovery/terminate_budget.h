@@ -14,7 +14,7 @@
  * Instead, every node notes when it applied NODE_DOWN, by its own boot clock. Once the budget and
  * the possible drift between clocks have passed since then, the leader proposes NODE_ENDED.
  * NODE_DOWN is applied only after the lease has expired on the dead node's own clock
- * (node/lease/pulse.h), so by then the budget has expired there, too.
+ * (node/quorum/lease/pulse.h), so by then the budget has expired there, too.
  *
  * Invariant: while `ending_ms` is set, placement.c excludes all nodes for the group
  * (group_change_owner() checks it again), and no resource of the group goes to another

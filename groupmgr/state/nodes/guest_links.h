@@ -2,7 +2,7 @@
  * devices of direct interfaces, that it uses on its host (resources/guest_use.h).
  *
  * Each node stores the state of each such link in an attribute of the lifetime `reboot`
- * (node/hosting/host_report.h). rules/placement/dead_port.h acts on them. */
+ * (node/network/host_report.h). rules/placement/dead_port.h acts on them. */
 #ifndef HOLDFAST_GROUPMGR_STATE_GUEST_LINKS_H
 #define HOLDFAST_GROUPMGR_STATE_GUEST_LINKS_H
 

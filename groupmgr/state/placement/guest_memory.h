@@ -1,6 +1,6 @@
 /* The memory of guests, as a quantity of capacity.h that nobody has to type in. A group needs what
  * its guests have, unless its Needs name the quantity. A node offers what it has measured
- * (node/hosting/host_report.h), unless its Capacities name the quantity.
+ * (node/network/host_report.h), unless its Capacities name the quantity.
  *
  * Invariant: a measured offer stops nothing, and keeps nothing from starting. It is no struct
  * offer, so exclusion, the queue and preemption do not see it. It only ranks nodes, and delays

@@ -606,7 +606,7 @@ static enum driver_outcome timer_check(struct driver *d, bool thorough)
     journal_start_copying(d, service.id);
     report_why_job_cannot_run(d, reconcile_timer(d));
     /* Update the resource's lock even if the run record was not stored. If this report fails too,
-     * the node loses its lease, and the timer moves elsewhere (node/lease/lag_tracker.h). */
+     * the node loses its lease, and the timer moves elsewhere (node/quorum/lease/lag_tracker.h). */
     report_locked_while_job_runs(d, run_is_allowed(d) ? !seen.is_done : seen.has_proposed);
     report_last_and_next_run(d);
     if (manager.changed && seen.stuck_ms == 0)

@@ -4,9 +4,9 @@
 
 #include "base/clock.h"
 #include "base/log/log.h"
+#include "node/checks/move_checker.h"
 #include "node/host/machine_id.h"
-#include "node/hosting/host_report.h"
-#include "node/moves/checker.h"
+#include "node/network/host_report.h"
 #include "tests/sim/choice.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"

@@ -1,4 +1,4 @@
-/* Sends requests through node/tiebreaker/store.h, for tests/lib/store_client.py.
+/* Sends requests through node/quorum/witness/pair/store.h, for tests/lib/store_client.py.
  *
  *   store-client MONITOR KIND LOCATION TOKEN REGION TIMEOUT_MS STEP...
  *
@@ -10,8 +10,8 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "node/config/config.h"
-#include "node/tiebreaker/store_protocol.h"
+#include "node/host/config/config.h"
+#include "node/quorum/witness/pair/store_protocol.h"
 
 struct client {
     struct store *store;

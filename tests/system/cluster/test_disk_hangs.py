@@ -13,7 +13,7 @@ from harness import ROOMY_LEASE_MS, Cluster, wait_for, wait_for_log, wait_for_re
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root to freeze a file system")
 LEASES = 2
-LOOK_S = 10  # node/executor/service_logs.c
+LOOK_S = 10  # node/services/executor/service_logs.c
 
 
 @contextlib.contextmanager

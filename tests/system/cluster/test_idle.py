@@ -1,4 +1,4 @@
-"""An idle cluster writes nothing, and does all that its pulses did (node/lease/idle_log.h)."""
+"""An idle cluster writes nothing, and does all that its pulses did (node/quorum/lease/idle_log.h)."""
 
 import os
 import pathlib

@@ -1,4 +1,4 @@
-"""Voters that have forgotten (node/membership/rollback.h): whoever starts on a data directory that
+"""Voters that have forgotten (node/quorum/membership/rollback.h): whoever starts on a data directory that
 was restored, emptied or copied is refused, and no acknowledged change is lost by it."""
 
 import contextlib

@@ -1,5 +1,5 @@
 """Machines that are restored from images of different ages (consensus/fork.h), and replicas that
-differ while no node holds a lease (node/lease/stall.c). Each test follows the advice that it is
+differ while no node holds a lease (node/quorum/lease/stall.c). Each test follows the advice that it is
 given, until a client is served again."""
 
 import contextlib

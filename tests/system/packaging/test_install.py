@@ -31,7 +31,7 @@ def manuals(tmp_path_factory: pytest.TempPathFactory) -> pathlib.Path:
 
 def test_the_sample_has_every_key_and_none_in_force(manuals: pathlib.Path) -> None:
     sample = (manuals / "holdfast.conf").read_text()
-    table = (TOP / "node/config/config_keys.c").read_text()
+    table = (TOP / "node/host/config/config_keys.c").read_text()
     known = set(re.findall(r'^    \{"(\w+)", "(\w+)", set_', table, re.M))
     told, section = set(), ""
     for line in sample.split("\n"):

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "base/bytes.h"
-#include "node/inventory/adapter_choice.h"
+#include "node/network/adapter_choice.h"
 #include "tests/lib/draft_network.h"
 
 static const struct adapter adapters[] = {

@@ -1,5 +1,5 @@
 /* Which further addresses a node dials, and that it still knows them after a restart. */
-#include "node/paths/address_book.h"
+#include "node/peers/paths/address_book.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* What is taken from the metadata of fence agents, in the form that those of ClusterLabs print. */
-#include "node/fencing/agent_metadata.h"
+#include "node/quorum/fencing/agent_metadata.h"
 
 #include <criterion/criterion.h>
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "node/views/badge.h"
+#include "node/status/views/badge.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;

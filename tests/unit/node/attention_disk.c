@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "net/msgpack.h"
-#include "node/views/disk_verdict.h"
+#include "node/status/views/disk_verdict.h"
 #include "tests/unit/node/attention_stage.h"
 
 #define KEY "disk-unguarded"

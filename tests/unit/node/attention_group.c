@@ -7,10 +7,10 @@
 #include "base/error.h"
 #include "groupmgr/group_dependencies.h"
 #include "net/msgpack.h"
-#include "node/inventory/check_results.h"
-#include "node/observe/file_findings.h"
-#include "node/views/badge.h"
-#include "node/views/crash_loops.h"
+#include "node/checks/check_results.h"
+#include "node/checks/files/file_findings.h"
+#include "node/status/views/badge.h"
+#include "node/status/views/crash_loops.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;

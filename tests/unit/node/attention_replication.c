@@ -3,8 +3,8 @@
 #include <inttypes.h>
 
 #include "groupmgr/attributes.h"
-#include "node/views/badge.h"
-#include "node/views/view_role.h"
+#include "node/status/views/badge.h"
+#include "node/status/views/view_role.h"
 #include "tests/unit/node/attention_stage.h"
 
 enum { REPORT_GRACE_MS = 5000, AGENT_GRACE_MS = 25000 };

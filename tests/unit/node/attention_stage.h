@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_TESTS_UNIT_NODE_ATTENTION_STAGE_H
 #define HOLDFAST_TESTS_UNIT_NODE_ATTENTION_STAGE_H
 
-#include "node/explain/attention.h"
+#include "node/status/warnings/attention.h"
 
 enum { A = 1, B, C };
 

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/log/log.h"
-#include "node/server/audit_log.h"
+#include "node/calls/server/audit_log.h"
 
 struct scene {
     uv_loop_t loop;

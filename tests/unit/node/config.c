@@ -1,4 +1,4 @@
-#include "node/config/config.h"
+#include "node/host/config/config.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>

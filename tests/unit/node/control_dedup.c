@@ -1,5 +1,5 @@
 /* What the owner of a resource remembers of controls. */
-#include "node/executor/control_dedup.h"
+#include "node/services/executor/control_dedup.h"
 
 #include <criterion/criterion.h>
 

@@ -1,5 +1,5 @@
 /* How the single results of a tracked check become the result that a node reports. */
-#include "node/tracking/damping.h"
+#include "node/services/tracking/damping.h"
 
 #include <criterion/criterion.h>
 

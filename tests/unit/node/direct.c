@@ -3,7 +3,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "node/lease/pulse_private.h"
+#include "node/quorum/lease/pulse_private.h"
 #include "tests/unit/node/world.h"
 
 TestSuite(direct, .timeout = 90);

@@ -1,10 +1,10 @@
 /* What the standing checks of all nodes say together, and when fence devices are asked. */
-#include "node/inventory/evidence.h"
+#include "node/checks/evidence.h"
 
 #include <criterion/criterion.h>
 
 #include "net/message.h"
-#include "node/fencing/device_health.h"
+#include "node/quorum/fencing/device_health.h"
 #include "tests/unit/node/attention_stage.h"
 
 enum { NOW_MS = 1000000, INTERVAL_MS = 300000 };

@@ -1,6 +1,6 @@
 /* One call of a fence agent: what it is told, what is made of its answers, and
  * what becomes of it when it misbehaves. */
-#include "node/fencing/fence_agent.h"
+#include "node/quorum/fencing/fence_agent.h"
 
 #include <criterion/criterion.h>
 #include <limits.h>

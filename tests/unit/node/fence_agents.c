@@ -1,5 +1,5 @@
 /* What a node makes of its fence agents' metadata, with programs that print such. */
-#include "node/fencing/agents.h"
+#include "node/quorum/fencing/agents.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

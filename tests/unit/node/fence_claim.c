@@ -1,4 +1,4 @@
-#include "node/tiebreaker/fence_claim.h"
+#include "node/quorum/witness/pair/fence_claim.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "groupmgr/management.h"
-#include "node/fencing/device_health.h"
-#include "node/tiebreaker/fence_claim_rules.h"
+#include "node/quorum/fencing/device_health.h"
+#include "node/quorum/witness/pair/fence_claim_rules.h"
 #include "tests/unit/node/fence_site.h"
 
 enum { FOR_EVER_MS = 3600000 };

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "node/fencing/fence.h"
-#include "node/lease/pulse_private.h"
-#include "node/membership/members.h"
+#include "node/quorum/fencing/fence.h"
+#include "node/quorum/lease/pulse_private.h"
+#include "node/quorum/membership/members.h"
 #include "tests/unit/node/world.h"
 
 /* n1, which leads, and a fence device. */

@@ -1,5 +1,5 @@
 /* When a finding about a service's files counts, and what a node takes from another's findings. */
-#include "node/observe/file_findings.h"
+#include "node/checks/files/file_findings.h"
 
 #include <criterion/criterion.h>
 

@@ -1,5 +1,5 @@
 /* DATA/marks: what is kept, through restarts, damage and copies. */
-#include "node/membership/generation_file.h"
+#include "node/quorum/membership/generation_file.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>

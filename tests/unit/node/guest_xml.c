@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 
 #include "groupmgr/held_guest.h"
-#include "node/guests/domain_xml.h"
-#include "node/types/guest_secrets.h"
+#include "node/calls/guests/domain_xml.h"
+#include "node/services/types/guest_secrets.h"
 
 #define UUID "0123abcd-0000-4000-8000-00000000000f"
 #define DOMAIN(body) "<domain><name>g</name><uuid>" UUID "</uuid>" body "</domain>"

@@ -1,5 +1,5 @@
 /* How often a node reports its interfaces, in a network namespace of its own. */
-#include "node/inventory/interface_report.h"
+#include "node/network/interface_report.h"
 
 #include <criterion/criterion.h>
 #include <sched.h>

@@ -1,5 +1,5 @@
 /* Which keys a node believes, and what its directory keeps of them. The node is number 1. */
-#include "node/identity/keyring.h"
+#include "node/host/identity/keyring.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "net/auth/voucher.h"
 #include "net/msgpack.h"
-#include "node/identity/key_list.h"
+#include "node/host/identity/key_list.h"
 #include "tests/unit/node/ring.h"
 
 TestSuite(keyring, .timeout = 60);

@@ -1,7 +1,7 @@
 /* The leader's verdict on a node that renews directly. */
 #include <criterion/criterion.h>
 
-#include "node/lease/lag_tracker.h"
+#include "node/quorum/lease/lag_tracker.h"
 
 struct heard_node {
     struct node node;

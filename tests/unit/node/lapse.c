@@ -1,5 +1,5 @@
 /* The meter of lost leases by itself. */
-#include "node/lease/lapse.h"
+#include "node/quorum/lease/lapse.h"
 
 #include <criterion/criterion.h>
 

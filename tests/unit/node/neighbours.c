@@ -5,8 +5,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "node/inventory/neighbour_probe.h"
-#include "node/inventory/neighbour_watch.h"
+#include "node/network/neighbour_probe.h"
+#include "node/network/neighbour_watch.h"
 #include "node/replica/replica.h"
 #include "tests/lib/draft_network.h"
 #include "tests/unit/node/attention_stage.h"

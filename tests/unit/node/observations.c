@@ -1,4 +1,4 @@
-#include "node/inventory/observations.h"
+#include "node/checks/observations.h"
 
 #include <criterion/criterion.h>
 

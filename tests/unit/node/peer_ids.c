@@ -1,4 +1,4 @@
-#include "node/identity/peer_ids.h"
+#include "node/host/identity/peer_ids.h"
 
 #include <criterion/criterion.h>
 #include <ftw.h>

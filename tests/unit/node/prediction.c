@@ -1,11 +1,11 @@
-/* What the loss of a node is predicted to do: node/explain/prediction.c and forecast.c. */
-#include "node/explain/prediction.h"
+/* What the loss of a node is predicted to do: node/status/forecast/prediction.c and forecast.c. */
+#include "node/status/forecast/prediction.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
 
 #include "net/msgpack.h"
-#include "node/server/forecast_child.h"
+#include "node/calls/server/forecast_child.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;

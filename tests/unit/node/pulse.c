@@ -1,4 +1,4 @@
-#include "node/lease/pulse_private.h"
+#include "node/quorum/lease/pulse_private.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Which interface takes the blame for a dead path, and what then needs attention. */
-#include "node/paths/reachability.h"
+#include "node/peers/paths/reachability.h"
 
 #include <criterion/criterion.h>
 

@@ -1,7 +1,7 @@
 /* The callers that a node has served. */
 #include <criterion/criterion.h>
 
-#include "node/server/recent_callers.h"
+#include "node/calls/server/recent_callers.h"
 
 static void call(struct recent_callers *s, struct author who, uint64_t now_ms)
 {

@@ -1,5 +1,5 @@
 /* What was confirmed is done at the next start, once, whatever happens in between. */
-#include "node/membership/recovery.h"
+#include "node/quorum/membership/recovery.h"
 
 #include <criterion/criterion.h>
 #include <ftw.h>

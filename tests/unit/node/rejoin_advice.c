@@ -1,7 +1,7 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-#include "node/membership/rejoin_advice.h"
+#include "node/quorum/membership/rejoin_advice.h"
 
 static void expect(char *(*tell)(const char *, const struct config *), const char *path,
                    const char *message, const char *expected)

@@ -1,4 +1,4 @@
-#include "node/relay/relay.h"
+#include "node/peers/relay/relay.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* The gaps that a standby's coverage leaves, and the reservations that they give the status. */
-#include "node/explain/reservations.h"
+#include "node/status/warnings/reservations.h"
 
 #include <criterion/criterion.h>
 
 #include "net/message.h"
-#include "node/inventory/evidence.h"
-#include "node/observe/file_findings.h"
+#include "node/checks/evidence.h"
+#include "node/checks/files/file_findings.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "node/resets/private.h"
+#include "node/services/resets/private.h"
 
 enum { RUN = 7, SECOND_MS = 1000 };
 enum link { HEARS, SILENT, ABSENT };

@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_TESTS_UNIT_NODE_RING_H
 #define HOLDFAST_TESTS_UNIT_NODE_RING_H
 
-#include "node/config/config.h"
-#include "node/identity/keyring.h"
+#include "node/host/config/config.h"
+#include "node/host/identity/keyring.h"
 
 struct ring {
     char dir[64];

@@ -1,5 +1,5 @@
 /* Who has forgotten, and who must agree that a node has not. */
-#include "node/membership/rollback.h"
+#include "node/quorum/membership/rollback.h"
 
 #include <criterion/criterion.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
-#include "node/membership/rollback_private.h"
+#include "node/quorum/membership/rollback_private.h"
 
 /* Start 5 of a directory, which has acknowledged entry 40 in term 3. */
 static const struct generation_record known = {7, {5, 55}, {3, 40}};

@@ -1,7 +1,7 @@
 /* Whom a node tells how far its log reaches. */
 #include <criterion/criterion.h>
 
-#include "node/membership/rollback_private.h"
+#include "node/quorum/membership/rollback_private.h"
 
 enum { VOTERS = 7, STANDBYS = 56 };
 

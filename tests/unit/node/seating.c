@@ -1,5 +1,5 @@
 /* How the leader gives the tiebreaker of two nodes its vote, and takes it away. */
-#include "node/membership/seating.h"
+#include "node/quorum/membership/seating.h"
 
 #include <criterion/criterion.h>
 

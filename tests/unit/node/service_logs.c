@@ -1,5 +1,5 @@
 /* Logs of resources that are gone, with a whole node but its sockets. */
-#include "node/executor/service_logs.h"
+#include "node/services/executor/service_logs.h"
 
 #include <criterion/criterion.h>
 #include <fcntl.h>

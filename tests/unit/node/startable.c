@@ -1,12 +1,12 @@
 /* Resources that an earlier release has stored with faults. tests/system/cluster/test_startable.py
  * has the refusals of new faults. */
-#include "node/explain/startable.h"
+#include "node/status/warnings/startable.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "node/explain/settings_warnings.h"
+#include "node/status/warnings/settings_warnings.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;

@@ -1,4 +1,4 @@
-#include "node/executor/stop_timeouts.h"
+#include "node/services/executor/stop_timeouts.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

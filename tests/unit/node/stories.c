@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "node/stories/text.h"
+#include "node/replica/history/text.h"
 #include "tests/unit/node/tale.h"
 
 enum { LEASE_MS = 1500 };

@@ -1,8 +1,8 @@
-#include "node/stories/stories.h"
+#include "node/replica/history/stories.h"
 
 #include <criterion/criterion.h>
 
-#include "node/stories/text.h"
+#include "node/replica/history/text.h"
 #include "tests/unit/node/tale.h"
 
 static const struct story *expect_title(struct tale *t, const struct story *s, const char *title)

@@ -1,5 +1,5 @@
 /* The queue of the processes that describe and compare files. */
-#include "node/observe/survey_queue.h"
+#include "node/checks/files/survey_queue.h"
 
 #include <criterion/criterion.h>
 #include <signal.h>

@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_TESTS_UNIT_NODE_TALE_H
 #define HOLDFAST_TESTS_UNIT_NODE_TALE_H
 
-#include "node/stories/stories.h"
+#include "node/replica/history/stories.h"
 #include "tests/unit/node/attention_stage.h"
 
 struct tale {

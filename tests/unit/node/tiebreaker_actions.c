@@ -1,11 +1,11 @@
-/* The steps of a claim (node/tiebreaker/stores/actions.c), on a store in memory that can be emptied
+/* The steps of a claim (node/quorum/witness/pair/stores/actions.c), on a store in memory that can be emptied
  * between any two of them. */
 #include <criterion/criterion.h>
 #include <setjmp.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "node/tiebreaker/stores/program.h"
+#include "node/quorum/witness/pair/stores/program.h"
 
 enum { OBJECTS_MAX = 4, LOST = -1, FAILED = -2 };
 

@@ -1,7 +1,7 @@
 /* The rules of a pair's rounds, played by two nodes whose steps a test orders. */
 #include <criterion/criterion.h>
 
-#include "node/tiebreaker/round.h"
+#include "node/quorum/witness/pair/round.h"
 
 enum { VOTER = 77 };
 

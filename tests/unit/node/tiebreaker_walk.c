@@ -1,9 +1,9 @@
-/* Random histories of two nodes that follow the real rules of node/tiebreaker/round.h, in the world
+/* Random histories of two nodes that follow the real rules of node/quorum/witness/pair/round.h, in the world
  * of tests/model/tiebreaker.pml. Each write, request and message may be late by any number of
  * steps, and the facts that only advise a node are drawn at random. The seeds are fixed. */
 #include <criterion/criterion.h>
 
-#include "node/tiebreaker/round.h"
+#include "node/quorum/witness/pair/round.h"
 
 enum { SEEDS = 3000, STEPS = 1500, MESSAGES = 4, ROUNDS_MAX = 128 };
 
@@ -315,7 +315,7 @@ static void play_event(struct pair *p, struct side *s, struct coverage *reached)
     }
 }
 
-/* Do what node/tiebreaker/tiebreaker.c does after each event, and check the invariants. */
+/* Do what node/quorum/witness/pair/tiebreaker.c does after each event, and check the invariants. */
 static void settle_and_check(struct pair *p, struct side *s, struct coverage *reached)
 {
     struct daemon *d = &s->daemon;

@@ -1,4 +1,4 @@
-#include "node/hosting/uplinks.h"
+#include "node/network/uplinks.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* Every view is one well-formed tree, and says what the state says. */
-#include "node/views/views.h"
+#include "node/status/views/views.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

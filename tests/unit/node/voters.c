@@ -1,5 +1,5 @@
 /* Who should vote next: members in words, the change and its reason as text. */
-#include "node/membership/voters.h"
+#include "node/quorum/membership/voters.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "node/witness_setup/verdict.h"
+#include "node/calls/witness_setup/verdict.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;

@@ -1,4 +1,4 @@
-#include "node/server/work_queue.h"
+#include "node/calls/server/work_queue.h"
 
 #include <criterion/criterion.h>
 

@@ -8,9 +8,9 @@
 #include <uv.h>
 
 #include "consensus/consensus.h"
-#include "node/config/config.h"
-#include "node/lease/pulse.h"
-#include "node/relay/relay.h"
+#include "node/host/config/config.h"
+#include "node/peers/relay/relay.h"
+#include "node/quorum/lease/pulse.h"
 #include "node/replica/replica.h"
 
 enum { WORLD_FATAL = 70, WORLD_DIVERGED = 71 };

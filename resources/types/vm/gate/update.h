@@ -1,5 +1,5 @@
 /* `drivers/vm update-gate`: writes this node's list of guests, and installs the hook (gate.h). The
- * daemon runs it: node/unmanaged/guest_gate.h. Standard input is MessagePack:
+ * daemon runs it: node/checks/unmanaged/guest_gate.h. Standard input is MessagePack:
  *
  *   {node, list, socket, guests: [{id, resource, owner, properties}]}
  *

@@ -1,5 +1,5 @@
 /* How libvirt reaches the target of a live migration: through tunnels that the daemon opens
- * (node/tunnel/calls.c), or at the URIs of the resource's properties. Main thread only. */
+ * (node/calls/tunnel/calls.c), or at the URIs of the resource's properties. Main thread only. */
 #ifndef HOLDFAST_RESOURCES_VM_MIGRATION_ROUTE_H
 #define HOLDFAST_RESOURCES_VM_MIGRATION_ROUTE_H
 

@@ -1,0 +1,15 @@
+/* Answers group.propose. The node that has the service looks at it in a process of its own, and the
+ * node that was called makes the proposal. Nothing is kept between calls. Loop thread.
+ *
+ *   peer.discover  {service, directories, storage}  ->  as in resources/discovery/protocol.h */
+#ifndef HOLDFAST_NODE_CALLS_PROPOSAL_CALL_H
+#define HOLDFAST_NODE_CALLS_PROPOSAL_CALL_H
+
+#include "node/calls/server/request.h"
+
+void proposal_serve(const struct request *r);
+void proposal_serve_peer(const struct request *r);
+/* Kill the processes that still look at a service. Their calls fail. */
+void discoveries_close(struct api *a);
+
+#endif

@@ -1,0 +1,408 @@
+#include "node/calls/proposal/proposal.h"
+
+#include <ctype.h>
+
+#include "base/format/sanitize.h"
+#include "base/text.h"
+#include "resources/holds/mount_table.h"
+#include "resources/schema/filesystem_kinds.h"
+#include "resources/schema/types.h"
+
+#define STORAGE_PARENT "/srv/holdfast"
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
+
+enum { GROUP_BYTES_MAX = 64, ANSWER_BYTES_MAX = 240 };
+
+/* ---------------------------------------------------------------- parameters */
+
+bool proposal_names_storage(const char *data)
+{
+    return data[0] == '/' || device_is_tag(data) || filesystem_is_nfs("", data);
+}
+
+static const char *check_address(const struct cluster *c, const char *text, struct arena *a)
+{
+    const struct value_pair pair = {
+        {.type = VALUE_STR, .len = (uint32_t)strlen("Address"), .str = "Address"},
+        {.type = VALUE_STR, .len = (uint32_t)strlen(text), .str = text}};
+    const char *fault = type_start_fault(
+        type_find("address"), &(struct value){.type = VALUE_MAP, .len = 1, .pairs = &pair}, a);
+    struct ip_address wanted;
+
+    if (fault != NULL || !ip_parse(text, &wanted))
+        return arena_printf(a, "%s is no floating IP. Give an unused address, or `none`", text);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
+        for (unsigned i = 0; i < n->interface_count; i++)
+            if (n->interfaces[i]->facts.address.len == wanted.len &&
+                memcmp(n->interfaces[i]->facts.address.bytes, wanted.bytes, wanted.len) == 0)
+                return arena_printf(a, "%s is an address of the node %s. Give an unused one", text,
+                                    n->name);
+    if (cluster_network_count(c) > 0 && network_containing_address(c, &wanted) == NULL)
+        return arena_printf(
+            a, "%s is in no subnet of the nodes. `holdfast network list` shows them", text);
+    return NULL;
+}
+
+const char *proposal_check_params(const struct cluster *c, const struct value *params,
+                                  struct arena *a)
+{
+    static const char *const texts[] = {"service", "group", "data", "address", "file"};
+    const char *group = value_text(params, "group"), *data = value_text(params, "data");
+    const char *address = value_text(params, "address");
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        const char *text = value_text(params, texts[i]);
+
+        if (strlen(text) > ANSWER_BYTES_MAX ||
+            strcmp(sanitize_for_terminal(a, text, strlen(text)), text) != 0)
+            return arena_printf(a, "the %s is too long, or has control characters", texts[i]);
+    }
+    if (value_text(params, "service")[0] == '\0')
+        return "name a unit, a container or a guest";
+    if (value_array_or_empty(params, "directories")->len > DISCOVERY_DIRECTORIES_MAX)
+        return arena_printf(a, "name at most %d directories", DISCOVERY_DIRECTORIES_MAX);
+    if (group[strspn(group, NAME_CHARACTERS)] != '\0' || group[0] == '-' ||
+        strlen(group) > GROUP_BYTES_MAX)
+        return arena_printf(a, "give the group a name of at most %d letters, digits, _ and -",
+                            GROUP_BYTES_MAX);
+    if (data[0] != '\0' && !proposal_names_storage(data) &&
+        !name_is_in_list(data, "none each replicated"))
+        return arena_printf(a,
+                            "%s is no place for data. Give a shared disk, HOST:/EXPORT, a shared "
+                            "directory, `each`, `replicated` or `none`",
+                            data);
+    return address[0] == '\0' || name_equal(address, "none") ? NULL : check_address(c, address, a);
+}
+
+/* --------------------------------------------------------------------- names */
+
+/* Get `text` with one dash for each run of other characters than those of a bare key of TOML. */
+static const char *plain_name(const char *text, struct arena *a)
+{
+    char *name = arena_alloc(a, GROUP_BYTES_MAX + 1);
+    size_t len = 0;
+
+    for (; *text != '\0' && len < GROUP_BYTES_MAX; text++) {
+        if (isalnum((unsigned char)*text) || *text == '_')
+            name[len++] = *text;
+        else if (len > 0 && name[len - 1] != '-')
+            name[len++] = '-';
+    }
+    if (len > 0 && name[len - 1] == '-')
+        name[--len] = '\0';
+    return len > 0 ? name : "service";
+}
+
+const char *proposal_name(const struct group_proposal *p, const char *suffix)
+{
+    return arena_printf(p->a, "%s-%s", p->group, suffix);
+}
+
+const char *proposal_service_resource(const struct group_proposal *p)
+{
+    return p->is_guest ? p->group : proposal_name(p, "app");
+}
+
+/* ---------------------------------------------------------------------- data */
+
+static void add_note(struct group_proposal *p, const char *text)
+{
+    if (p->note_count < PROPOSAL_NOTES_MAX)
+        p->notes[p->note_count++] = text;
+}
+
+static const char *list_local_data(const struct group_proposal *p, bool in_layer)
+{
+    const char *list = NULL;
+
+    VALUE_EACH (data, value_get(p->found, "data"))
+        if (!value_is_true(data, "shared") && value_is_true(data, "in_layer") == in_layer)
+            list = list == NULL ? value_text(data, "path")
+                                : arena_printf(p->a, "%s, %s", list, value_text(data, "path"));
+    return list;
+}
+
+static bool has_local_data(const struct group_proposal *p)
+{
+    return list_local_data(p, false) != NULL || list_local_data(p, true) != NULL;
+}
+
+static bool name_is_used(const struct group_proposal *p, const char *name)
+{
+    for (unsigned i = 0; i < p->move_count; i++)
+        if (name_equal(p->moves[i].name, name))
+            return true;
+    return name_is_in_list(name, "ip disk app");
+}
+
+static void add_move(struct group_proposal *p, const struct value *data)
+{
+    const char *path = value_text(data, "path");
+    const char *name = plain_name(value_text_or(data, "target", SIZE_MAX, path), p->a);
+
+    while (name_is_used(p, name))
+        name = arena_printf(p->a, "%s-%u", name, p->move_count + 1);
+    p->moves[p->move_count++] =
+        (struct data_move){.from = path,
+                           .to = arena_printf(p->a, "%s/%s", p->copies, name),
+                           .name = name,
+                           .target = value_is_true(data, "in_layer") ? path : NULL};
+}
+
+/* The data gets directories of its own on the storage. So the service never sees lost+found, and
+ * cannot start empty on a disk to which nothing was copied. */
+static const char *plan_storage(struct group_proposal *p)
+{
+    const struct value *storage = value_get(p->found, "storage");
+
+    if (!has_local_data(p))
+        return arena_printf(p->a, "%s has no known data on %s that could move to %s.%s", p->service,
+                            p->node, p->storage,
+                            p->is_container || p->is_guest
+                                ? " Leave --data out, to see what was found"
+                                : " Name its directories with --directories");
+    p->mounts_storage = !value_is_str(value_get(storage, "kind"), "directory");
+    p->directory = value_text_or(storage, "mounted_at", SIZE_MAX, NULL);
+    if (p->directory != NULL)
+        return NULL;
+    const char *parent = p->mounts_storage ? STORAGE_PARENT : p->storage;
+
+    p->directory = arena_printf(p->a, "%s%s%s", parent,
+                                parent[strlen(parent) - 1] == '/' ? "" : "/", p->group);
+    p->copies = arena_printf(p->a, "%s/data", p->directory);
+    VALUE_EACH (data, value_get(p->found, "data"))
+        if (!value_is_true(data, "shared") && p->move_count < DISCOVERY_DIRECTORIES_MAX)
+            add_move(p, data);
+    return NULL;
+}
+
+static void note_consequences(struct group_proposal *p)
+{
+    const char *local = list_local_data(p, false), *layer = list_local_data(p, true);
+    bool is_device = value_is_str(value_get(value_get(p->found, "storage"), "kind"), "device");
+
+    if (p->is_incomplete)
+        add_note(p, "Values of the container's environment and commands that could be passwords "
+                    "are withheld. Every user of the cluster can read the definition.");
+    if (strcmp(p->type, "podman") == 0 && value_is_true(p->found, "restarts"))
+        add_note(p, "The old container has a restart policy, so podman-restart.service can start "
+                    "it at boot, beside the new one. Remove it once you trust the new one.");
+    if (p->home == DATA_NONE && local != NULL)
+        add_note(p, arena_printf(p->a,
+                                 "You have said that there is no data. Whatever is in %s stays "
+                                 "behind at each move.",
+                                 local));
+    if (p->home == DATA_EACH)
+        add_note(p, "Each node keeps its own data. After a move, clients do not see what they "
+                    "have stored on the former node.");
+    if (p->home == DATA_REPLICATED)
+        add_note(p, "The service runs on all nodes. Holdfast neither sets up its replication nor "
+                    "checks it, and a floating IP goes to any healthy copy, not to a primary.");
+    if (p->home != DATA_STORAGE && p->home != DATA_UNDECIDED && layer != NULL)
+        add_note(p, arena_printf(p->a,
+                                 "The files in %s are in no volume, so the cluster's container "
+                                 "starts without them, and loses its own at each stop.",
+                                 layer));
+    if ((p->home == DATA_STORAGE && !is_device) ||
+        (p->home == DATA_SHARED && value_array_or_empty(p->found, "data")->len > 0))
+        add_note(p, "All nodes can write to this storage at once, also one that has only hung. "
+                    "Set up fencing before you rely on it: see docs/how-to/fencing.md.");
+}
+
+static const char *decide_data(struct group_proposal *p, const char *answer)
+{
+    bool has_data = value_array_or_empty(p->found, "data")->len > 0;
+
+    if (has_data && !has_local_data(p) &&
+        value_is_str(value_get(value_get(p->found, "storage"), "kind"), "directory")) {
+        p->home = DATA_SHARED;
+        return NULL;
+    }
+    if (proposal_names_storage(answer)) {
+        p->home = DATA_STORAGE;
+        p->storage = answer;
+        return plan_storage(p);
+    }
+    if (p->is_guest && answer[0] != '\0' && (has_local_data(p) || !name_equal(answer, "none")))
+        return "a guest's disks must be on storage that all nodes can reach. Name that with --data";
+    if (name_equal(answer, "each") || name_equal(answer, "replicated"))
+        p->home = name_equal(answer, "each") ? DATA_EACH : DATA_REPLICATED;
+    else if ((has_data || p->is_guest) && !has_local_data(p))
+        p->home = DATA_SHARED;
+    else if (name_equal(answer, "none"))
+        p->home = DATA_NONE;
+    return NULL;
+}
+
+bool proposal_binds_directories(const struct group_proposal *p)
+{
+    return !p->is_container && p->move_count > 0;
+}
+
+const char *proposal_volume_source(const struct group_proposal *p, const struct value *volume)
+{
+    const char *path = value_text(volume, "path");
+
+    for (const struct data_move *m = p->moves; m < p->moves + p->move_count; m++)
+        if (m->target == NULL && path_is_within(path, m->from) &&
+            !value_is_true(volume, "mounted_on_use"))
+            return arena_printf(p->a, "%s%s", m->to, path + strlen(m->from));
+    return value_text(volume, "source");
+}
+
+static bool must_follow_group(const struct group_proposal *p, const struct value *volume)
+{
+    VALUE_EACH (data, value_get(p->found, "data"))
+        if ((p->home == DATA_STORAGE || value_is_true(data, "shared")) &&
+            path_is_within(value_text(volume, "path"), value_text(data, "path")))
+            return true;
+    return value_is_true(volume, "mounted_on_use");
+}
+
+bool proposal_has_scratch_volumes(const struct group_proposal *p)
+{
+    bool has_named_volume = false;
+
+    VALUE_EACH (volume, value_get(p->found, "volumes")) {
+        if (proposal_volume_source(p, volume)[0] == '/')
+            continue;
+        if (must_follow_group(p, volume))
+            return false;
+        has_named_volume = true;
+    }
+    return has_named_volume;
+}
+
+bool proposal_value_is_incomplete(const struct value *v)
+{
+    VALUE_EACH (item, v)
+        if (proposal_value_is_incomplete(item))
+            return true;
+    return v->type == VALUE_STR && strstr(v->str, DISCOVERY_WITHHELD) != NULL;
+}
+
+const char *proposal_state_path(const struct group_proposal *p)
+{
+    const struct value *first = value_next_item(value_get(p->found, "data"), NULL);
+
+    if (p->home == DATA_STORAGE)
+        return arena_printf(p->a, "%s/states", p->directory);
+    return first != NULL ? arena_printf(p->a, "%s/states", value_text(first, "path")) : NULL;
+}
+
+/* ------------------------------------------------------------------ conflicts */
+
+static bool is_same_unit(const char *property, const char *unit)
+{
+    return text_starts_with(property, unit) &&
+           (property[strlen(unit)] == '\0' || strcmp(property + strlen(unit), ".service") == 0);
+}
+
+/* Get what the resource has that the proposal needs, too; NULL if nothing. */
+static const char *find_overlap(const struct group_proposal *p, const struct resource *r)
+{
+    const struct type *type = type_find(r->type);
+    const char *device = resource_text_property(r, "Device");
+    struct ip_address own, wanted;
+
+    if (type == type_find(p->type) && !p->is_container &&
+        is_same_unit(resource_text_property(r, p->is_guest ? "Domain" : "ServiceName"), p->service))
+        return p->service;
+    if (type == type_find("address") && p->address != NULL && ip_parse(p->address, &wanted) &&
+        ip_parse(resource_text_property(r, "Address"), &own) && own.len == wanted.len &&
+        memcmp(own.bytes, wanted.bytes, own.len) == 0)
+        return p->address;
+    if (p->mounts_storage && device[0] != '\0' &&
+        (strcmp(device, p->storage) == 0 ||
+         value_is_str(value_get(value_get(p->found, "storage"), "used_as"), device)))
+        return p->storage;
+    return NULL;
+}
+
+static const char *find_taken_name(const struct group_proposal *p)
+{
+    const char *names[3 + DISCOVERY_DIRECTORIES_MAX] = {
+        proposal_service_resource(p), proposal_name(p, "ip"), proposal_name(p, "disk")};
+
+    for (unsigned i = 0; i < p->move_count; i++)
+        names[3 + i] = proposal_name(p, p->moves[i].name);
+    if (cluster_group_by_name(p->cluster, p->group) != NULL)
+        return p->group;
+    for (unsigned i = 0; i < 3 + p->move_count; i++)
+        if (cluster_resource_by_name(p->cluster, names[i]) != NULL ||
+            cluster_group_by_name(p->cluster, names[i]) != NULL)
+            return names[i];
+    return NULL;
+}
+
+/* `apply` would reset the settings of an object that exists. */
+static const char *find_conflict(const struct group_proposal *p)
+{
+    for (const struct group *g = NULL; (g = cluster_next_group(p->cluster, g)) != NULL;) {
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            const char *overlap = find_overlap(p, g->resources[i]);
+
+            if (overlap != NULL)
+                return arena_printf(p->a,
+                                    "%s belongs to the resource %s of the group %s already. "
+                                    "`holdfast export` prints its definition",
+                                    overlap, g->resources[i]->name, g->name);
+        }
+    }
+    const char *taken = find_taken_name(p);
+
+    return taken == NULL ? NULL
+                         : arena_printf(p->a,
+                                        "the name %s is taken. Choose another name for the group "
+                                        "with --group",
+                                        taken);
+}
+
+/* ------------------------------------------------------------------ the whole */
+
+bool proposal_asks_for_data(const struct group_proposal *p)
+{
+    return p->home == DATA_UNDECIDED;
+}
+
+/* A guest has addresses of its own. */
+bool proposal_asks_for_address(const struct group_proposal *p)
+{
+    return p->address == NULL && !p->is_guest &&
+           (value_array_or_empty(p->found, "ports")->len > 0 ||
+            !value_is_true(p->found, "running"));
+}
+
+const char *proposal_make(struct group_proposal *p, const struct cluster *c, const char *node,
+                          const struct value *params, const struct value *found, struct arena *a)
+{
+    const char *address = value_text(params, "address"), *group = value_text(params, "group");
+    const char *file = value_text(params, "file"), *type = value_text(found, "type");
+    const struct value *properties = value_get_map(found, "properties");
+
+    *p = (struct group_proposal){.a = a,
+                                 .cluster = c,
+                                 .found = found,
+                                 .node = node,
+                                 .type = type,
+                                 .service = value_text(found, "name"),
+                                 .is_container = name_is_in_list(type, "docker podman"),
+                                 .is_guest = strcmp(type, "vm") == 0};
+    if (value_text(found, "refusal")[0] != '\0')
+        return value_text(found, "refusal");
+    if (type_find(type) == NULL)
+        return "the node has not understood the request";
+    for (uint32_t i = 0; properties != NULL && i < properties->len; i++)
+        p->is_incomplete |= proposal_value_is_incomplete(&properties->pairs[i].value);
+    p->group = group[0] != '\0' ? group : plain_name(p->service, a);
+    p->file = file[0] != '\0' ? file : arena_printf(a, "%s.toml", p->group);
+    if (address[0] != '\0')
+        p->address = name_equal(address, "none") ? "" : address;
+    if (p->is_guest && p->address != NULL && p->address[0] != '\0')
+        return "a guest takes its own addresses along, and needs no floating IP. Leave --address "
+               "out";
+    const char *fault = decide_data(p, value_text(params, "data"));
+
+    note_consequences(p);
+    return fault != NULL ? fault : find_conflict(p);
+}

@@ -1,0 +1,296 @@
+#include "node/calls/proposal/steps.h"
+
+#include <assert.h>
+#include <inttypes.h>
+
+#include "base/format/shell_quote.h"
+
+struct writer {
+    const struct group_proposal *p;
+    struct arena *a;
+    struct steps *steps;
+    const char *service_word; /* The service's name, quoted for a shell. */
+};
+
+static const char *quoted(const struct writer *w, const char *word)
+{
+    return arena_strdup(w->a, shell_path(word).text);
+}
+
+static struct step *add_step(const struct writer *w, const char *phase, enum step_place place,
+                             const char *text)
+{
+    const char *where = place == STEP_HERE        ? w->p->node
+                        : place == STEP_ON_OTHERS ? "the other nodes"
+                                                  : "every node";
+
+    assert(w->steps->count < STEPS_MAX);
+    struct step *step = &w->steps->items[w->steps->count++];
+
+    *step = (struct step){phase, place, arena_printf(w->a, "On %s, %s", where, text), {NULL}, 0};
+    return step;
+}
+
+/* A step's commands are chained, so that nothing is copied after a failure. */
+static void add_command(const struct writer *w, struct step *step, const char *command)
+{
+    assert(step->command_count < STEP_COMMANDS_MAX);
+    if (step->command_count > 0) {
+        const char **last = &step->commands[step->command_count - 1];
+
+        *last = arena_printf(w->a, "%s &&", *last);
+    }
+    step->commands[step->command_count++] = command;
+}
+
+#define COMMAND(w, step, ...) add_command(w, step, arena_printf((w)->a, __VA_ARGS__))
+
+/* ------------------------------------------------------------ the other nodes */
+
+static void prepare_container_nodes(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    const char *text = arena_printf(w->a, "start the engine's API, and pull or load the image %s.",
+                                    value_text(value_get(p->found, "properties"), "Image"));
+
+    VALUE_EACH (volume, value_get(p->found, "volumes")) {
+        const char *source = value_text(volume, "source");
+
+        if (strcmp(proposal_volume_source(p, volume), source) != 0)
+            continue;
+        if (source[0] == '/')
+            text = arena_printf(w->a, "%s Provide %s.", text, source);
+        else if (!proposal_has_scratch_volumes(p))
+            text =
+                arena_printf(w->a, "%s Create the volume %s as `%s volume inspect` shows it on %s.",
+                             text, source, p->type, p->node);
+    }
+    add_step(w, "prepare", STEP_ON_OTHERS, text);
+}
+
+static void prepare_other_nodes(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    const char *text =
+        arena_printf(w->a, "install %s, and configure it as on %s.", p->service, p->node);
+
+    if (p->is_container) {
+        prepare_container_nodes(w);
+        return;
+    }
+    if (p->is_guest)
+        text = "install libvirt and QEMU, and create the guest's networks.";
+    if (p->home == DATA_REPLICATED)
+        text = arena_printf(w->a, "install %s, and set up its replication.", p->service);
+    VALUE_EACH (account, value_get(p->found, "accounts"))
+        if (p->home == DATA_STORAGE || p->home == DATA_SHARED)
+            text = arena_printf(w->a, "%s The user %s needs the UID %" PRIu64 ".", text,
+                                value_text(account, "name"), value_number(account, "uid"));
+    VALUE_EACH (data, value_get(p->found, "data")) {
+        if (value_is_true(data, "shared"))
+            text =
+                arena_printf(w->a, "%s Mount the storage of %s.", text, value_text(data, "path"));
+        else if (p->home == DATA_EACH)
+            text = arena_printf(w->a, "%s Copy %s there if they are to begin with its contents.",
+                                text, value_text(data, "path"));
+    }
+    add_step(w, "prepare", STEP_ON_OTHERS, text);
+}
+
+/* ------------------------------------------------------------------- stopping */
+
+static void stop_unit(const struct writer *w)
+{
+    const char *units_word = "";
+
+    if (w->p->home == DATA_REPLICATED) /* A unit in a set on all nodes may stay enabled. */
+        return;
+    VALUE_EACH (unit, value_get(w->p->found, "starters"))
+        if (unit->type == VALUE_STR)
+            units_word = arena_printf(w->a, "%s %s", units_word, quoted(w, unit->str));
+    struct step *step =
+        add_step(w, "prepare", STEP_ON_ALL,
+                 "stop and disable the unit. From now on the cluster decides where it runs.");
+
+    /* `disable --now` succeeds without stopping a service that has only an init script. */
+    COMMAND(w, step, "systemctl disable%s", units_word);
+    COMMAND(w, step, "systemctl stop%s", units_word);
+}
+
+/* Podman cannot change a restart policy before its release 5.1. */
+static void stop_container(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    struct step *step =
+        add_step(w, "prepare", p->home == DATA_REPLICATED ? STEP_ON_ALL : STEP_HERE,
+                 "stop the container. It keeps its files, and the cluster will create a new one.");
+
+    if (value_is_true(p->found, "restarts") && strcmp(p->type, "docker") == 0)
+        COMMAND(w, step, "docker update --restart=no %s", w->service_word);
+    COMMAND(w, step, "%s stop %s", p->type, w->service_word);
+}
+
+static void stop_guest(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+
+    if (value_is_true(p->found, "autostart"))
+        COMMAND(w,
+                add_step(w, "prepare", STEP_HERE, "keep libvirt from starting the guest at boot."),
+                "virsh autostart --disable %s", w->service_word);
+    if (p->home == DATA_STORAGE && value_is_true(p->found, "running")) {
+        struct step *step = add_step(w, "prepare", STEP_HERE, "shut the guest down.");
+
+        COMMAND(w, step, "virsh shutdown %s", w->service_word);
+        COMMAND(w, step, "until LC_ALL=C virsh domstate %s | grep -q 'shut off'; do sleep 1; done",
+                w->service_word);
+    }
+    if (p->home != DATA_STORAGE && proposal_state_path(p) != NULL)
+        COMMAND(w,
+                add_step(w, "prepare", STEP_HERE, "create the directory for the guest's memory."),
+                "mkdir -p %s", quoted(w, proposal_state_path(p)));
+}
+
+/* ----------------------------------------------------------------------- data */
+
+static void copy_directory(const struct writer *w, struct step *step, const struct data_move *move,
+                           const char *partial)
+{
+    const char *to = quoted(w, arena_printf(w->a, "%s/%s", partial, move->name));
+
+    if (move->target == NULL) {
+        COMMAND(w, step, "cp -aT %s %s", quoted(w, move->from), to);
+        return;
+    }
+    const char *pipeline =
+        arena_printf(w->a, "%s export %s | tar -xp --numeric-owner -C %s %s", w->p->type,
+                     w->service_word, to, quoted(w, move->target + 1));
+
+    COMMAND(w, step, "mkdir %s", to);
+    COMMAND(w, step, "bash -o pipefail -c %s", quoted(w, pipeline));
+}
+
+/* blkid exits with 2 if it finds no signature. Without a terminal, mkfs.ext4 would not ask. */
+static void format_if_empty(const struct writer *w)
+{
+    const struct value *storage = value_get(w->p->found, "storage");
+
+    if (!value_is_str(value_get(storage, "kind"), "device") ||
+        value_text(storage, "filesystem")[0] != '\0')
+        return;
+    struct step *step = add_step(w, "prepare", STEP_HERE,
+                                 "format the disk if it still has no file system. This erases it.");
+
+    COMMAND(w, step, "{ blkid --probe %s; [ $? = 2 ]; }", quoted(w, w->p->storage));
+    COMMAND(w, step, "mkfs.ext4 -q %s", quoted(w, w->p->storage));
+}
+
+/* Once the group exists, any node may have mounted its storage. */
+static struct step *add_storage_step(const struct writer *w, const char *text)
+{
+    struct step *step =
+        add_step(w, "prepare", STEP_HERE,
+                 arena_printf(w->a, "%s Once the group exists, this step does nothing.", text));
+
+    COMMAND(w, step, "holdfast group show %s 2>&1 | grep -q GROUP_NOT_FOUND",
+            shell_operand(w->p->group).text);
+    return step;
+}
+
+/* The copies get their final name at once, and only when all are whole. mv refuses to replace a
+ * directory that has files, which may be newer. */
+static struct step *copy_data(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    const char *directory = quoted(w, p->directory);
+    const char *partial = arena_printf(w->a, "%s.partial", p->copies);
+    struct step *step = add_storage_step(
+        w, arena_printf(w->a,
+                        "copy the data to %s.%s The old files stay on %s, and are no longer used. "
+                        "To repeat a failed copy, first remove data.partial%s.",
+                        p->storage, p->mounts_storage ? " No other node may have it mounted." : "",
+                        p->node, p->mounts_storage ? ", and unmount the storage" : ""));
+
+    COMMAND(w, step, "mkdir -p %s", directory);
+    if (p->mounts_storage)
+        COMMAND(w, step, "mount %s %s", quoted(w, p->storage), directory);
+    COMMAND(w, step, "mkdir %s", quoted(w, partial));
+    for (unsigned i = 0; i < p->move_count; i++)
+        copy_directory(w, step, &p->moves[i], partial);
+    COMMAND(w, step, "sync -f %s", directory);
+    COMMAND(w, step, "mv -T %s %s", shell_path(partial).text, shell_path(p->copies).text);
+    return step;
+}
+
+static void move_data(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    struct step *step =
+        p->move_count > 0
+            ? copy_data(w)
+            : add_storage_step(w, "unmount the disk, which has the data already. Also remove it "
+                                  "from /etc/fstab on every node.");
+
+    if (p->is_guest)
+        COMMAND(w, step, "mkdir -p %s", quoted(w, proposal_state_path(p)));
+    COMMAND(w, step, "%s %s", p->mounts_storage ? "umount" : "sync -f", quoted(w, p->directory));
+}
+
+/* ------------------------------------------------------------------ the whole */
+
+static void complete_definition(const struct writer *w)
+{
+    add_step(w, "prepare", STEP_HERE,
+             arena_printf(w->a,
+                          "edit the lines of %s that begin with " PROPOSAL_INCOMPLETE
+                          ", and remove that word. Replace each " DISCOVERY_WITHHELD
+                          " by the value that `%s inspect` shows. Move passwords to Secrets "
+                          "instead: see docs/how-to/secrets.md.",
+                          w->p->file, w->p->type));
+}
+
+static void finish(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    const char *file_word = quoted(w, p->file);
+
+    COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
+            "holdfast plan %s", file_word);
+    COMMAND(w, add_step(w, "apply", STEP_HERE, "create and start the group."),
+            "holdfast apply %s --wait", file_word);
+    if (p->is_guest)
+        COMMAND(w,
+                add_step(w, "check", STEP_HERE,
+                         "let the cluster hold the guest's definition, for the other nodes."),
+                "holdfast guest adopt %s", shell_operand(proposal_service_resource(p)).text);
+    const char *drill = "prove the failover. The drill moves all groups of the node away and back.";
+
+    if (p->mounts_storage)
+        drill = arena_printf(w->a,
+                             "%s It fails if the plan has said that the disk waits for fencing: "
+                             "follow docs/how-to/fencing.md first.",
+                             drill);
+    COMMAND(w, add_step(w, "check", STEP_HERE, drill), "holdfast cluster drill %s",
+            shell_operand(p->node).text);
+}
+
+const struct steps *proposal_list_steps(const struct group_proposal *p)
+{
+    struct writer w = {.p = p, .a = p->a, .steps = arena_alloc(p->a, sizeof *w.steps)};
+
+    w.service_word = quoted(&w, p->service);
+    if (p->is_incomplete)
+        complete_definition(&w);
+    prepare_other_nodes(&w);
+    format_if_empty(&w);
+    if (p->is_guest)
+        stop_guest(&w);
+    else if (p->is_container)
+        stop_container(&w);
+    else
+        stop_unit(&w);
+    if (p->home == DATA_STORAGE)
+        move_data(&w);
+    finish(&w);
+    return w.steps;
+}

@@ -1,0 +1,154 @@
+#include "node/calls/proposal/view.h"
+
+#include <inttypes.h>
+
+#include "node/calls/proposal/definition_text.h"
+
+enum { PORTS_SHOWN_MAX = 8 };
+
+static bool is_listed_before(const struct value *ports, const struct value *port)
+{
+    for (const struct value *other = ports->items; other < port; other++)
+        if (value_number(other, "port") == value_number(port, "port") &&
+            strcmp(value_text(other, "protocol"), value_text(port, "protocol")) == 0)
+            return true;
+    return false;
+}
+
+static const char *describe_ports(const struct group_proposal *p)
+{
+    const struct value *ports = value_array_or_empty(p->found, "ports");
+    const char *list = "";
+    unsigned count = 0;
+
+    VALUE_EACH (port, ports)
+        if (!is_listed_before(ports, port) && ++count <= PORTS_SHOWN_MAX)
+            list = arena_printf(p->a, "%s%s%" PRIu64 "/%s", list, count > 1 ? ", " : "",
+                                value_number(port, "port"), value_text(port, "protocol"));
+    if (count == 0)
+        return "It listens on no port.";
+    return arena_printf(p->a, "It listens on %s%s.", list,
+                        count > PORTS_SHOWN_MAX ? " and further ports" : "");
+}
+
+static void write_findings(const struct group_proposal *p, struct sink *s)
+{
+    const struct value *check = value_get_map(p->found, "check");
+    bool is_running = value_is_true(p->found, "running");
+
+    sink_kv_array_begin(s, "findings");
+    sink_str(s, arena_printf(p->a, "The %s %s %s on %s.",
+                             p->is_guest       ? "guest"
+                             : p->is_container ? "container"
+                                               : "unit",
+                             p->service, is_running ? "runs" : "is stopped", p->node));
+    if (is_running && !p->is_guest)
+        sink_str(s, describe_ports(p));
+    if (check != NULL)
+        sink_str(
+            s, arena_printf(p->a, "It passes a health check that %s.", value_text(check, "asks")));
+    VALUE_EACH (data, value_get(p->found, "data"))
+        sink_str(s, arena_printf(p->a, "%s counts as %s: %s.", value_text(data, "path"),
+                                 value_is_true(data, "shared") ? "data on shared storage" : "data",
+                                 value_text(data, "reason")));
+    if (value_array_or_empty(p->found, "data")->len == 0)
+        sink_str(s,
+                 p->is_container || p->is_guest
+                     ? "No data was found."
+                     : "No data was found, but a directory that it uses only now and then cannot "
+                       "be seen. --directories names one.");
+    sink_end(s);
+}
+
+static void write_remarks(const struct group_proposal *p, struct sink *s)
+{
+    sink_kv_array_begin(s, "notes");
+    for (unsigned i = 0; i < p->note_count; i++)
+        sink_str(s, p->notes[i]);
+    VALUE_EACH (note, value_get(p->found, "notes"))
+        sink_value(s, note);
+    sink_end(s);
+    sink_str(s, "gaps");
+    sink_value(s, value_array_or_empty(p->found, "gaps"));
+}
+
+/* A choice in upper case stands for what the user must fill in. */
+static void write_choice(struct sink *s, const char *answer, const char *text)
+{
+    sink_map(s, 2);
+    sink_kv_str(s, "answer", answer);
+    sink_kv_str(s, "text", text);
+}
+
+static void begin_question(struct sink *s, const char *name, const char *text)
+{
+    sink_map(s, 3);
+    sink_kv_str(s, "name", name);
+    sink_kv_str(s, "text", text);
+    sink_kv_array_begin(s, "choices");
+}
+
+static void write_questions(const struct group_proposal *p, struct sink *s)
+{
+    sink_kv_array_begin(s, "questions");
+    if (proposal_asks_for_data(p)) {
+        begin_question(s, "data", "Where is the data to live? Holdfast copies none between nodes.");
+        write_choice(s, "DEVICE", "On a disk that all nodes can reach");
+        write_choice(s, "HOST:/PATH", "On an NFS export");
+        write_choice(s, "DIRECTORY", "In a directory of a file system that all nodes mount");
+        if (!p->is_guest) {
+            write_choice(s, "each", "Each node keeps its own, and none follows a move");
+            write_choice(s, "replicated",
+                         "The service runs on all nodes, and replicates it itself");
+            write_choice(s, "none", "There is no data to keep");
+        }
+        sink_end(s);
+    }
+    if (proposal_asks_for_address(p)) {
+        begin_question(s, "address", "At which floating IP will clients reach the service?");
+        write_choice(s, "ADDRESS", "An unused address in a subnet of the nodes");
+        write_choice(s, "none", "The service needs none");
+        sink_end(s);
+    }
+    sink_end(s);
+}
+
+static void write_step(const struct group_proposal *p, const struct step *step, struct sink *s)
+{
+    sink_map(s, 4);
+    sink_kv_str(s, "phase", step->phase);
+    sink_kv_str(s, "text", step->text);
+    sink_kv_array_begin(s, "nodes");
+    for (const struct node *n = NULL; (n = cluster_next_node(p->cluster, n)) != NULL;) {
+        bool is_here = strcmp(n->name, p->node) == 0;
+
+        if (!n->witness && (step->place == STEP_ON_ALL || is_here == (step->place == STEP_HERE)))
+            sink_str(s, n->name);
+    }
+    sink_end(s);
+    sink_kv_array(s, "commands", step->command_count);
+    for (unsigned i = 0; i < step->command_count; i++)
+        sink_str(s, step->commands[i]);
+}
+
+void proposal_write(const struct group_proposal *p, struct sink *s)
+{
+    bool is_complete = !proposal_asks_for_data(p) && !proposal_asks_for_address(p);
+    const struct steps *steps = is_complete ? proposal_list_steps(p) : NULL;
+
+    sink_kv_str(s, "node", p->node);
+    sink_kv_str(s, "type", p->type);
+    sink_kv_str(s, "service", p->service);
+    sink_kv_str(s, "group", p->group);
+    write_findings(p, s);
+    write_remarks(p, s);
+    write_questions(p, s);
+    sink_kv_array_begin(s, "directories");
+    VALUE_EACH (data, value_get(p->found, "data"))
+        sink_str(s, value_text(data, "path"));
+    sink_end(s);
+    sink_kv_str(s, "definition", is_complete ? proposal_format_definition(p, steps) : NULL);
+    sink_kv_array(s, "steps", is_complete ? steps->count : 0);
+    for (unsigned i = 0; is_complete && i < steps->count; i++)
+        write_step(p, &steps->items[i], s);
+}

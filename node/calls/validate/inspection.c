@@ -1,0 +1,235 @@
+#include "node/calls/validate/inspection.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <utlist.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/memory.h"
+#include "node/calls/validate/probe.h"
+#include "node/calls/validate/standing.h"
+#include "node/calls/validate/validate.h"
+#include "node/checks/guest_summaries.h"
+#include "node/checks/same_files.h"
+#include "node/checks/standby.h"
+#include "node/host/config/config.h"
+
+enum { CATCH_UP_MS = 5000, STANDING_STEP_MS = 50, STANDING_MS_MAX = 5 * 60 * 1000 };
+
+void inspection_unref(struct inspection *in)
+{
+    if (--in->holds > 0)
+        return;
+    findings_release(&in->findings);
+    check_results_release(&in->guards);
+    check_results_release(&in->hashes);
+    check_results_release(&in->guests);
+    check_results_release(&in->probes);
+    check_results_release(&in->lacks);
+    evidence_release(&in->evidence);
+    free(in);
+}
+
+bool inspection_runs_check(const struct inspection *in, const struct check *check)
+{
+    for (unsigned i = 0; i < CHECKS_MAX; i++)
+        if (in->checks[i] == check)
+            return true;
+    return false;
+}
+
+static void on_inspection_timer_closed(uv_handle_t *timer)
+{
+    inspection_unref(timer->data);
+}
+
+static void write_check_results(struct inspection *in, struct sink *s)
+{
+    sink_map_begin(s);
+    sink_kv_array(s, "probes", in->probes.count);
+    for (unsigned i = 0; i < in->probes.count; i++) {
+        sink_map(s, 2);
+        sink_kv_uint(s, "resource", in->probes.items[i].resource);
+        sink_kv_str(s, "text", in->probes.items[i].text);
+    }
+    same_files_write(&in->hashes, in->config->self, s);
+    summaries_write(&in->guests, in->config->self, s);
+    findings_write(&in->findings, s);
+    sink_kv_str(s, "settings", in->agreement.settings);
+    sink_kv_str(s, "alerts", in->agreement.alerts);
+    sink_kv_int(s, "sync_ms", in->sync_ms);
+    sink_kv_uint(s, "paths", in->paths);
+    sink_kv_uint(s, "resources", in->resources);
+    sink_kv_uint(s, "fence_devices", in->fence_devices);
+    sink_kv_array(s, "guards", in->guards.count);
+    for (unsigned i = 0; i < in->guards.count; i++) {
+        const struct check_result *guard = &in->guards.items[i];
+
+        standby_write_prediction(guard->resource, &guard->prediction, guard->text, s);
+    }
+    sink_end(s);
+}
+
+static void finish_local_validation(struct inspection *in)
+{
+    struct message answer;
+
+    for (unsigned i = 0; i < CHECKS_MAX && in->begun_ms != 0; i++)
+        if (in->checks[i] != NULL)
+            in->checks[i]->finish(in->states[i]);
+    probes_free_finished(&in->validator->probes, false);
+    LL_DELETE(in->validator->inspections, in);
+    uv_close((uv_handle_t *)&in->timer, on_inspection_timer_closed);
+    if (in->is_standing) {
+        in->standing_done(in, in->data);
+        return;
+    }
+    write_check_results(in, message_begin(&answer));
+    in->done(message_bytes(&answer), in->data);
+    message_release(&answer);
+}
+
+/* Start the checks once the local replica is current, or on timeout: they may show why it lags. */
+static void start_checks_when_caught_up(struct inspection *in, uint64_t now_ms)
+{
+    if (cluster_index(inspection_get_cluster_state(in)) < in->index) {
+        if (now_ms - in->asked_ms < MIN(CATCH_UP_MS, in->limit_ms / 4))
+            return;
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
+                     "The cluster state on %s lags, so the latest changes were not checked there.",
+                     in->node);
+    }
+    in->begun_ms = now_ms;
+    for (unsigned i = 0; i < CHECKS_MAX; i++)
+        if (in->checks[i] != NULL)
+            in->states[i] = in->checks[i]->start(in);
+}
+
+static void poll_validation_checks(uv_timer_t *timer)
+{
+    struct inspection *in = timer->data;
+    uint64_t now_ms = clock_boot_ms();
+    bool is_done = true;
+
+    if (in->begun_ms == 0) {
+        start_checks_when_caught_up(in, now_ms);
+        return;
+    }
+    for (unsigned i = 0; i < CHECKS_MAX; i++) {
+        if (in->checks[i] != NULL && in->checks[i]->poll(in->states[i], now_ms - in->begun_ms)) {
+            in->checks[i]->finish(in->states[i]);
+            in->checks[i] = NULL;
+        }
+        is_done &= in->checks[i] == NULL;
+    }
+    if (is_done || now_ms - in->asked_ms >= in->limit_ms)
+        finish_local_validation(in);
+}
+
+static struct inspection *inspection_begin(struct validator *v, uint64_t limit_ms, uint64_t step_ms,
+                                           void *data)
+{
+    const struct api_config *config = &v->api->config;
+    struct inspection *in = xmalloc(sizeof *in);
+
+    *in = (struct inspection){.validator = v,
+                              .config = config,
+                              .node = config->file->node,
+                              .a = &in->findings.arena,
+                              .sync_ms = -1,
+                              .holds = 1,
+                              .asked_ms = clock_boot_ms(),
+                              .limit_ms = limit_ms,
+                              .data = data};
+    LL_PREPEND(v->inspections, in);
+    uv_timer_init(config->loop, &in->timer);
+    in->timer.data = in;
+    uv_timer_start(&in->timer, poll_validation_checks, 0, step_ms);
+    return in;
+}
+
+void start_standing_inspection(struct validator *v, const struct check *first,
+                               const struct check *second, standing_inspection_done done,
+                               void *data)
+{
+    struct inspection *in = inspection_begin(v, STANDING_MS_MAX, STANDING_STEP_MS, data);
+
+    in->is_standing = true;
+    in->standing_done = done;
+    in->checks[0] = first;
+    in->checks[1] = second;
+}
+
+void start_local_validation(struct validator *v, const struct value *params, inspection_done done,
+                            void *data)
+{
+    const struct api_config *config = &v->api->config;
+    struct inspection *in;
+    unsigned count = 0;
+
+    LL_FOREACH(v->inspections, in) count += !in->is_standing;
+    if (count >= 2 * VALIDATIONS_MAX) {
+        done(NULL, data);
+        return;
+    }
+    in = inspection_begin(v, MIN(value_number(params, "limit_ms"), CALL_TIMEOUT_MS_MAX),
+                          VALIDATE_STEP_MS, data);
+    in->index = value_number(params, "index");
+    in->done = done;
+    if (value_is_true(params, "fencing")) {
+        in->checks[0] = &check_fencing;
+    } else if (value_is_true(params, "probe")) {
+        in->checks[0] = &check_services;
+    } else {
+        in->checks[0] = &check_machine;
+        /* A disk witness uses the network of the node that runs it. */
+        in->checks[1] = config->file->witness_host == 0 ? &check_paths : NULL;
+        in->checks[2] = !config->witness ? &check_resources : NULL;
+        in->checks[3] = config->file->witness_host == 0 ? &check_boot : NULL;
+        in->checks[4] = config->file->witness_host == 0 ? &check_selinux : NULL;
+        in->checks[5] = config->file->witness_host == 0 ? &check_root : NULL;
+        in->checks[6] = !config->witness ? &check_files : NULL;
+        in->checks[7] = &check_tiebreaker;
+        standby_compare_clock_soon(config->standby);
+    }
+}
+
+static void reply_to_peer(const struct bytes *answer, void *data)
+{
+    if (answer != NULL)
+        rpc_reply(data, answer);
+    else
+        rpc_reply_error(data, RPC_S_SERVER_TOO_BUSY, NULL);
+}
+
+void validate_node(const struct request *r)
+{
+    start_local_validation(r->api->validator, r->params, reply_to_peer, r->rpc);
+}
+
+struct validator *validator_open(struct api *a)
+{
+    struct validator *v = xcalloc(1, sizeof *v);
+
+    v->api = a;
+    v->standing = standing_open(v);
+    return v;
+}
+
+void validator_close(struct validator *v)
+{
+    standing_close(v->standing);
+    for (struct inspection *in; (in = v->inspections) != NULL;) {
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
+                     "Node %s stopped during its checks.", in->node);
+        finish_local_validation(in);
+    }
+}
+
+void validator_free(struct validator *v)
+{
+    standing_free(v->standing);
+    probes_free_finished(&v->probes, true);
+    free(v);
+}

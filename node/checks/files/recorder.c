@@ -1,0 +1,340 @@
+#include "node/checks/files/recorder.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <uthash.h>
+
+#include "base/clock.h"
+#include "base/memory.h"
+#include "base/text.h"
+#include "groupmgr/groupmgr.h"
+#include "groupmgr/management.h"
+#include "groupmgr/networks.h"
+#include "net/message.h"
+#include "node/checks/files/recorder_link.h"
+#include "node/checks/standby_check.h"
+#include "node/services/executor/executor.h"
+#include "resources/recorder/protocol.h"
+#include "resources/schema/types.h"
+
+#define GAP_STARTED_EARLIER "it was started before Holdfast could watch"
+#define GAP_ADOPTED "it was already running when Holdfast took it over"
+#define GAP_INTERRUPTED "the recorder was interrupted while it started"
+
+/* A resource that runs here: a service, or a file system that must not be watched. */
+struct recorded {
+    uint64_t id, start, run, online_ms; /* As in resources/recorder/protocol.h. */
+    uint64_t started_ms;
+    enum service_kind kind;
+    long guardian;
+    bool is_watched, is_online;
+    const char *gap;
+    struct bytes defines; /* Paths, each with its NUL. */
+    char *mount_point;
+    uint64_t version;
+    bool is_lost; /* The record could not be stored. */
+    UT_hash_handle hh;
+};
+
+struct recorder {
+    struct recorder_link *link;
+    struct recorded *resources;
+    unsigned service_count;
+    uint64_t last_version;
+};
+
+/* --------------------------------------------------------------------- types */
+
+static bool is_timer(const struct resource *r)
+{
+    const char *suffix = strrchr(resource_text_property(r, "ServiceName"), '.');
+
+    return suffix != NULL && strcmp(suffix, ".timer") == 0;
+}
+
+static enum service_kind kind_of_type(const struct resource *r)
+{
+    const struct type *t = type_find(r->type);
+
+    if (t == NULL)
+        return SERVICE_UNOBSERVED;
+    if (strcmp(t->name, "Generic Application") == 0)
+        return SERVICE_PROCESS;
+    if (strcmp(t->name, "Generic Script") == 0 || strcmp(t->name, "OCF Agent") == 0)
+        return SERVICE_SCRIPT;
+    return strcmp(t->name, "Generic Service") == 0 ? SERVICE_UNIT : SERVICE_UNOBSERVED;
+}
+
+static enum service_kind kind_of(const struct resource *r)
+{
+    enum service_kind kind = kind_of_type(r);
+
+    return kind == SERVICE_UNIT && is_timer(r) ? SERVICE_UNOBSERVED : kind;
+}
+
+bool recorder_observes_type(const struct resource *r)
+{
+    return kind_of_type(r) != SERVICE_UNOBSERVED;
+}
+
+static void copy_environment_files(const struct resource *r, struct bytes *ret)
+{
+    for (const struct property *p = r->properties; p < r->properties + r->property_count; p++) {
+        if (p->type == PROPERTY_DWORD || !name_equal(p->name, "EnvironmentFiles"))
+            continue;
+        for (const char *path = p->text; path < p->text + p->text_len; path += strlen(path) + 1) {
+            path += path[0] == '-';
+            bytes_append(ret, path, strlen(path) + 1);
+        }
+    }
+}
+
+/* --------------------------------------------------------------------- table */
+
+static struct recorded *find(const struct recorder *recorder, uint64_t id)
+{
+    struct recorded *e;
+
+    HASH_FIND(hh, recorder->resources, &id, sizeof id, e);
+    return e;
+}
+
+static void send_state(struct recorder *recorder, const struct recorded *e)
+{
+    struct message m;
+
+    if (e->kind == SERVICE_UNOBSERVED)
+        return;
+    struct sink *s = message_begin_map(&m);
+
+    sink_kv_uint(s, "id", e->id);
+    sink_kv_uint(s, "start", e->start);
+    sink_kv_uint(s, "run", e->run);
+    sink_kv_uint(s, "kind", e->kind);
+    sink_kv_uint(s, "serial", recorder_link_serial(recorder->link));
+    sink_kv_uint(s, "guardian", (uint64_t)e->guardian);
+    sink_kv_uint(s, "online_ms", e->online_ms);
+    sink_kv_uint(s, "started_ms", e->started_ms);
+    sink_kv_str(s, "gap", e->gap);
+    sink_kv_bool(s, "is_watched", e->is_watched);
+    sink_kv_array_begin(s, "defines");
+    for (size_t at = 0; at < e->defines.len; at += strlen((char *)e->defines.data + at) + 1)
+        sink_str(s, (char *)e->defines.data + at);
+    sink_end(s);
+    recorder_link_send(recorder->link, &m);
+}
+
+static void forget(struct recorder *recorder, struct recorded *e)
+{
+    struct message m;
+
+    if (e->kind != SERVICE_UNOBSERVED) {
+        sink_kv_uint(message_begin_map(&m), "id", e->id);
+        recorder_link_send(recorder->link, &m);
+        recorder_link_set_needed(recorder->link, --recorder->service_count > 0);
+    }
+    HASH_DEL(recorder->resources, e);
+    bytes_release(&e->defines);
+    free(e->mount_point);
+    free(e);
+}
+
+/* Returns NULL if `r` is of no interest. */
+static struct recorded *add(struct recorder *recorder, const struct resource *r, uint64_t run)
+{
+    const char *mount_point = resource_mount_point(r);
+    enum service_kind kind = kind_of(r);
+
+    if (kind == SERVICE_UNOBSERVED && mount_point == NULL)
+        return NULL;
+    struct recorded *e = xmalloc(sizeof *e);
+
+    *e = (struct recorded){.id = r->id,
+                           .start = run,
+                           .run = run,
+                           .kind = kind,
+                           .gap = GAP_STARTED_EARLIER,
+                           .mount_point = xstrdup(mount_point)};
+    if (kind == SERVICE_PROCESS)
+        copy_environment_files(r, &e->defines);
+    if (kind != SERVICE_UNOBSERVED) {
+        recorder->service_count++;
+        recorder_link_set_needed(recorder->link, true);
+    }
+    e->started_ms = clock_wall_ms();
+    HASH_ADD(hh, recorder->resources, id, sizeof e->id, e);
+    return e;
+}
+
+/* ------------------------------------------------------------ from the executor */
+
+static void on_start(const struct resource *r, void *data)
+{
+    struct recorder *recorder = data;
+    struct recorded *e = find(recorder, r->id);
+
+    if (e != NULL && e->is_online && r->continues) /* A copy that has run on without a lease. */
+        return;
+    if (e != NULL)
+        forget(recorder, e);
+    if ((e = add(recorder, r, r->operation)) == NULL || e->kind == SERVICE_UNOBSERVED)
+        return;
+    if (resource_is_being_probed(r)) {
+        e->gap = GAP_ADOPTED;
+    } else {
+        e->is_watched = recorder_link_watch(recorder->link, e->kind == SERVICE_SCRIPT);
+        e->gap = e->is_watched ? "" : GAP_INTERRUPTED;
+    }
+    send_state(recorder, e);
+}
+
+static void on_report(const struct resource *r, const struct monitor_resource *m, void *data)
+{
+    struct recorder *recorder = data;
+    struct recorded *e = find(recorder, m->id);
+    bool is_online = m->state == MONITOR_ONLINE;
+
+    if (e != NULL && m->operation < e->start &&
+        m->operation != 0) /* A late report of an earlier run. */
+        return;
+    if (m->state == MONITOR_OFFLINE || m->state == MONITOR_FAILED) {
+        if (e != NULL && (m->operation != 0 || e->online_ms != 0))
+            forget(recorder, e);
+        return;
+    }
+    if (e == NULL && (r == NULL || (e = add(recorder, r, m->operation)) == NULL))
+        return;
+    bool has_news = m->guardian != e->guardian && m->guardian != 0;
+
+    e->is_online = is_online;
+    if (has_news)
+        e->guardian = m->guardian;
+    if (is_online && e->online_ms == 0) {
+        e->online_ms = clock_slewed_ms();
+        if (text_starts_with(m->text, "taken over"))
+            e->gap = GAP_ADOPTED;
+        has_news = true;
+    }
+    if (is_online && e->run != m->operation) { /* A stop was refused, or a copy ran on. */
+        e->run = m->operation;
+        has_news = true;
+    }
+    if (has_news)
+        send_state(recorder, e);
+}
+
+static void forget_all(void *data)
+{
+    struct recorder *recorder = data;
+
+    while (recorder->resources != NULL) {
+        assert(recorder->resources->hh.prev == NULL);
+        forget(recorder, recorder->resources);
+    }
+}
+
+const char *recorder_why_unobserved(const struct recorder *recorder, const struct resource *r)
+{
+    const struct recorded *e = find(recorder, r->id);
+    const char *obstacle = recorder_link_obstacle(recorder->link);
+
+    if (kind_of(r) == SERVICE_UNOBSERVED)
+        return recorder_observes_type(r) ? "a timer starts its service only later"
+                                         : "resources of its type are not recorded";
+    if (e != NULL && e->version != 0)
+        return NULL;
+    if (e != NULL && e->is_lost)
+        return "its record cannot be written to the data directory";
+    return obstacle;
+}
+
+uint64_t recorder_record_version(const struct recorder *recorder, uint64_t resource)
+{
+    const struct recorded *e = find(recorder, resource);
+
+    return e != NULL ? e->version : 0;
+}
+
+/* -------------------------------------------------------------- from the link */
+
+static void on_stored(uint64_t id, uint64_t start, bool is_stored, void *data)
+{
+    struct recorder *recorder = data;
+    struct recorded *e = find(recorder, id);
+
+    if (e == NULL || e->start != start)
+        return;
+    e->is_lost = !is_stored;
+    if (is_stored)
+        e->version = ++recorder->last_version;
+}
+
+static void on_interrupted(void *data)
+{
+    struct recorder *recorder = data;
+
+    for (struct recorded *e = recorder->resources; e != NULL; e = e->hh.next) {
+        if (e->is_watched)
+            e->gap = GAP_INTERRUPTED;
+        e->is_watched = false;
+    }
+}
+
+static void on_connected(void *data)
+{
+    struct recorder *recorder = data;
+
+    for (const struct recorded *e = recorder->resources; e != NULL; e = e->hh.next)
+        send_state(recorder, e);
+}
+
+static const char **list_cluster_mounts(struct arena *a, void *data)
+{
+    const struct recorder *recorder = data;
+    const char **points = arena_alloc(a, (HASH_COUNT(recorder->resources) + 1) * sizeof *points);
+    size_t count = 0;
+
+    for (const struct recorded *e = recorder->resources; e != NULL; e = e->hh.next) {
+        size_t len = e->mount_point != NULL ? strlen(e->mount_point) : 0;
+
+        while (len > 0 && e->mount_point[len - 1] == '/')
+            len--;
+        if (len > 0)
+            points[count++] = arena_strndup(a, e->mount_point, len);
+    }
+    return points;
+}
+
+struct recorder *recorder_open(uv_loop_t *loop, struct executor *executor, const char *program,
+                               const char *data_dir)
+{
+    struct recorder *recorder = xcalloc(1, sizeof *recorder);
+
+    /* Begin above the versions of an earlier daemon, which a peer may remember. */
+    recorder->last_version = clock_wall_ms();
+    recorder->link = recorder_link_open(&(struct recorder_link_config){
+        .loop = loop,
+        .program = program,
+        .data_dir = data_dir,
+        .connected = on_connected,
+        .interrupted = on_interrupted,
+        .stored = on_stored,
+        .list_cluster_mounts = list_cluster_mounts,
+        .data = recorder,
+    });
+    executor_set_observer(executor,
+                          (struct executor_observer){on_start, on_report, forget_all, recorder});
+    return recorder;
+}
+
+void recorder_close(struct recorder *recorder)
+{
+    recorder_link_close(recorder->link);
+}
+
+void recorder_free(struct recorder *recorder)
+{
+    forget_all(recorder);
+    recorder_link_free(recorder->link);
+    free(recorder);
+}

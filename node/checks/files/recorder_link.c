@@ -1,0 +1,407 @@
+#include "node/checks/files/recorder_link.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "net/loop_timer.h"
+#include "resources/os/subprocess.h"
+#include "resources/recorder/protocol.h"
+#include "resources/recorder/sources.h"
+
+enum {
+    SPAWN_DELAY_MS = 100,
+    LINGER_MS = 60000,
+    RETRY_MS_MIN = 1000,
+    RETRY_MS_MAX = 300000,
+    RESEND_MS = 10,
+    SILENCE_CHECK_MS = 1000,
+    SILENT_CHECKS_MAX = 8,
+    UNSENT_BYTES_MAX = 16 << 20,
+    LINE_BYTES_MAX = 80,
+    COMPLAINT_BYTES_MAX = 400,
+};
+
+/* The queues and the socket of one recorder process. They exist before it is started. */
+struct session {
+    struct recorder_link *link; /* NULL once the session has ended. */
+    struct record_sources sources;
+    int socket, their_socket, mount_changes;
+    struct subprocess *process;
+    struct bytes unsent, line;
+    bool is_on, has_complained;
+    unsigned silent_checks;
+    uv_work_t closing;
+    uv_loop_t *loop;
+};
+
+struct recorder_link {
+    struct recorder_link_config config;
+    struct session *session;
+    struct loop_timer spawn, resend, silence, retry, linger;
+    uint64_t serial, retry_ms;
+    const char *obstacle;
+    bool is_needed, is_impossible, is_closed;
+};
+
+/* ------------------------------------------------------------------- ending */
+
+static void close_sources(uv_work_t *work)
+{
+    struct session *s = work->data;
+
+    record_sources_close(&s->sources);
+}
+
+static void free_session(uv_work_t *work, int status)
+{
+    struct session *s = work->data;
+
+    (void)status;
+    bytes_release(&s->unsent);
+    bytes_release(&s->line);
+    free(s);
+}
+
+/* Close the queues in a thread, since the kernel takes its time. */
+static void dispose_of(struct session *s)
+{
+    s->closing.data = s;
+    uv_queue_work(s->loop, &s->closing, close_sources, free_session);
+}
+
+static void end_session(struct recorder_link *l)
+{
+    struct session *s = l->session;
+
+    if (s == NULL)
+        return;
+    l->session = NULL;
+    s->link = NULL;
+    loop_timer_stop(&l->spawn);
+    loop_timer_stop(&l->resend);
+    loop_timer_stop(&l->silence);
+    record_sources_turn_off(&s->sources);
+    close(s->socket);
+    close(s->mount_changes);
+    if (s->their_socket >= 0)
+        close(s->their_socket);
+    if (s->process != NULL)
+        subprocess_kill(s->process);
+    else
+        dispose_of(s);
+}
+
+static void on_retry(void *data);
+
+static void retry_later(struct recorder_link *l, const char *obstacle)
+{
+    l->retry_ms = MIN(MAX(2 * l->retry_ms, RETRY_MS_MIN), RETRY_MS_MAX);
+    if (l->retry_ms > RETRY_MS_MIN)
+        l->obstacle = obstacle;
+    loop_timer_start(&l->retry, on_retry, l->retry_ms, 0);
+}
+
+static void fail_session(struct recorder_link *l, const char *what)
+{
+    if (l->retry_ms == 0)
+        log_info("recorder", "the recorder process %s; services are not affected", what);
+    end_session(l);
+    retry_later(l, "the recorder process keeps failing");
+    l->config.interrupted(l->config.data);
+}
+
+/* ------------------------------------------------------------------- sending */
+
+static void send_unsent(void *data)
+{
+    struct recorder_link *l = data;
+    struct session *s = l->session;
+    ssize_t n = send(s->socket, s->unsent.data, s->unsent.len, MSG_DONTWAIT | MSG_NOSIGNAL);
+
+    if (n > 0)
+        bytes_consume(&s->unsent, (size_t)n);
+    if (s->unsent.len > UNSENT_BYTES_MAX)
+        fail_session(l, "does not read");
+    else if (s->unsent.len > 0)
+        loop_timer_start(&l->resend, send_unsent, RESEND_MS, 0);
+}
+
+void recorder_link_send(struct recorder_link *l, struct message *m)
+{
+    const struct bytes *encoded = message_bytes(m);
+
+    if (l->session != NULL) {
+        bytes_append(&l->session->unsent, encoded->data, encoded->len);
+        if (!loop_timer_is_pending(&l->resend))
+            send_unsent(l);
+    }
+    message_release(m);
+}
+
+/* -------------------------------------------------------------------- queues */
+
+/* Count checks instead of time, so that a pause of the whole machine is no silence. */
+static void check_silence(void *data)
+{
+    struct recorder_link *l = data;
+
+    if (++l->session->silent_checks > SILENT_CHECKS_MAX)
+        fail_session(l, "does not answer");
+}
+
+static bool have_mounts_changed(const struct session *s)
+{
+    return poll(&(struct pollfd){.fd = s->mount_changes, .events = POLLPRI}, 1, 0) > 0;
+}
+
+static void write_list(struct sink *s, const char *key, const char *const *texts)
+{
+    sink_kv_array_begin(s, key);
+    for (; *texts != NULL; texts++)
+        sink_str(s, *texts);
+    sink_end(s);
+}
+
+static bool mark_mounts(struct recorder_link *l)
+{
+    struct arena a = {0};
+    const char **skipped = l->config.list_cluster_mounts(&a, l->config.data);
+    const char *points[SOURCES_MOUNTS_MAX + 1];
+    struct mount_table mounts;
+    struct message m;
+    bool is_marked = mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &a, &mounts) &&
+                     record_sources_turn_on(&l->session->sources, &mounts, skipped, points);
+
+    if (is_marked) {
+        struct sink *s = message_begin_map(&m);
+
+        write_list(s, "mounts", points);
+        write_list(s, "skipped", skipped);
+        recorder_link_send(l, &m);
+    }
+    arena_release(&a);
+    return is_marked;
+}
+
+static bool turn_on(struct recorder_link *l)
+{
+    struct session *s = l->session;
+
+    if (!have_mounts_changed(s) && s->is_on)
+        return true;
+    if (!mark_mounts(l)) {
+        end_session(l);
+        l->obstacle = "fanotify cannot watch this node's root file system";
+        loop_timer_start(&l->retry, on_retry, RETRY_MS_MAX, 0);
+        l->config.interrupted(l->config.data);
+    }
+    if (l->session == NULL)
+        return false;
+    if (!s->is_on) {
+        s->silent_checks = 0;
+        loop_timer_start(&l->silence, check_silence, SILENCE_CHECK_MS, SILENCE_CHECK_MS);
+    }
+    s->is_on = true;
+    return true;
+}
+
+/* ---------------------------------------------------------------- the process */
+
+static void on_line(struct recorder_link *l, char *line)
+{
+    char *rest = line + strcspn(line, " ");
+
+    if (*rest != '\0')
+        *rest++ = '\0';
+    uint64_t first = strtoull(rest, &rest, 10), second = strtoull(rest, NULL, 10);
+
+    l->session->silent_checks = 0;
+    if (strcmp(line, "busy") == 0) {
+        turn_on(l);
+    } else if (strcmp(line, "idle") == 0 && first == l->serial) {
+        record_sources_turn_off(&l->session->sources);
+        l->session->is_on = false;
+        loop_timer_stop(&l->silence);
+    } else if (strcmp(line, "wrote") == 0 || strcmp(line, "lost") == 0) {
+        l->retry_ms = 0;
+        l->obstacle = NULL;
+        l->config.stored(first, second, line[0] == 'w', l->config.data);
+    }
+}
+
+static void on_printed(bool is_error, const char *text, size_t len, void *data)
+{
+    struct session *s = data;
+
+    if (is_error && !s->has_complained)
+        log_warn("recorder", "the recorder process says: %.*s", (int)MIN(len, COMPLAINT_BYTES_MAX),
+                 text);
+    s->has_complained |= is_error;
+    for (size_t i = 0; !is_error && i < len && s->link != NULL; i++) {
+        if (text[i] != '\n') {
+            bytes_append(&s->line, &text[i], s->line.len < LINE_BYTES_MAX);
+            continue;
+        }
+        bytes_append(&s->line, "", 1);
+        on_line(s->link, (char *)s->line.data);
+        bytes_clear(&s->line);
+    }
+}
+
+static void on_exit_of_process(int end, void *data)
+{
+    struct session *s = data;
+
+    s->process = NULL;
+    if (s->link != NULL)
+        fail_session(s->link, end == SUBPROCESS_NOT_STARTED ? "cannot be started" : "has exited");
+    else
+        dispose_of(s);
+}
+
+static void spawn(void *data)
+{
+    struct recorder_link *l = data;
+    struct session *s = l->session;
+    const struct subprocess_plan plan = {
+        .args =
+            (char *[]){(char *)l->config.program, RECORDER_VERB, (char *)l->config.data_dir, NULL},
+        .passed_fd = s->their_socket,
+        .timeout_ms = UINT_MAX,
+        .printed = on_printed,
+        .done = on_exit_of_process,
+        .data = s};
+
+    subprocess_start(l->config.loop, &plan, &s->process);
+    close(s->their_socket);
+    s->their_socket = -1;
+}
+
+static bool open_sockets(struct session *s)
+{
+    int pair[2];
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
+        return false;
+    s->socket = pair[0];
+    s->their_socket = pair[1];
+    s->mount_changes = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
+    if (s->mount_changes >= 0 && record_sources_send(&s->sources, s->socket))
+        return true;
+    if (s->mount_changes >= 0)
+        close(s->mount_changes);
+    close(pair[0]);
+    close(pair[1]);
+    return false;
+}
+
+static void begin_session(struct recorder_link *l)
+{
+    struct session *s = xcalloc(1, sizeof *s);
+    int error = record_sources_open(&s->sources);
+
+    s->loop = l->config.loop;
+    if (error == 0 && open_sockets(s)) {
+        s->link = l;
+        l->session = s;
+        loop_timer_start(&l->spawn, spawn, s->sources.ring_count > 0 ? SPAWN_DELAY_MS : 0, 0);
+        return;
+    }
+    if (error == 0)
+        dispose_of(s);
+    else
+        free(s);
+    l->is_impossible = error == EPERM || error == EACCES || error == ENOSYS || error == EINVAL;
+    if (!l->is_impossible)
+        retry_later(l, "the kernel has no resources left for fanotify");
+    else if (error == EPERM || error == EACCES)
+        l->obstacle = "this node may not use fanotify";
+    else
+        l->obstacle = "this node's kernel lacks fanotify with file names";
+}
+
+static void on_retry(void *data)
+{
+    struct recorder_link *l = data;
+
+    if (!l->is_needed)
+        return;
+    begin_session(l);
+    if (l->session != NULL)
+        l->config.connected(l->config.data);
+}
+
+/* ----------------------------------------------------------------- interface */
+
+static void on_linger_over(void *data)
+{
+    end_session(data);
+}
+
+void recorder_link_set_needed(struct recorder_link *l, bool is_needed)
+{
+    l->is_needed = is_needed;
+    if (l->is_closed || l->is_impossible)
+        return;
+    if (!is_needed) {
+        loop_timer_start(&l->linger, on_linger_over, LINGER_MS, 0);
+        return;
+    }
+    loop_timer_stop(&l->linger);
+    if (l->session == NULL && !loop_timer_is_pending(&l->retry))
+        begin_session(l);
+}
+
+bool recorder_link_watch(struct recorder_link *l, bool is_urgent)
+{
+    if (l->session == NULL || !turn_on(l))
+        return false;
+    l->serial++;
+    if (is_urgent && loop_timer_is_pending(&l->spawn))
+        loop_timer_start(&l->spawn, spawn, 0, 0);
+    return true;
+}
+
+uint64_t recorder_link_serial(const struct recorder_link *l)
+{
+    return l->serial;
+}
+
+const char *recorder_link_obstacle(const struct recorder_link *l)
+{
+    return l->obstacle;
+}
+
+struct recorder_link *recorder_link_open(const struct recorder_link_config *config)
+{
+    struct recorder_link *l = xcalloc(1, sizeof *l);
+    struct loop_timer *timers[] = {&l->spawn, &l->resend, &l->silence, &l->retry, &l->linger, NULL};
+
+    l->config = *config;
+    for (struct loop_timer **t = timers; *t != NULL; t++)
+        loop_timer_init(*t, config->loop, l);
+    return l;
+}
+
+void recorder_link_close(struct recorder_link *l)
+{
+    struct loop_timer *timers[] = {&l->spawn, &l->resend, &l->silence, &l->retry, &l->linger, NULL};
+
+    l->is_closed = true;
+    end_session(l);
+    for (struct loop_timer **t = timers; *t != NULL; t++)
+        uv_close((uv_handle_t *)&(*t)->handle, NULL);
+}
+
+void recorder_link_free(struct recorder_link *l)
+{
+    free(l);
+}

@@ -1,0 +1,191 @@
+#include "node/checks/guest_summaries.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/digest.h"
+#include "base/format/scan.h"
+#include "base/memory.h"
+#include "groupmgr/alternatives.h"
+#include "groupmgr/held_guest.h"
+#include "groupmgr/networks.h"
+#include "groupmgr/state/indexes.h"
+#include "net/msgpack.h"
+#include "node/host/config/config.h"
+#include "node/replica/replica.h"
+#include "node/services/executor/stop_timeouts.h"
+#include "resources/handler/driver_program.h"
+#include "resources/os/subprocess.h"
+#include "resources/schema/types.h"
+
+enum { GUESTS_MAX = 500, TIMEOUT_MS = 10000 };
+
+struct summaries_run {
+    struct subprocess *process;
+    struct bytes input, output;
+    uint32_t self;
+    summaries_done done;
+    void *data;
+};
+
+static bool needs_summary(const struct resource *r)
+{
+    return strcmp(r->type, GUEST_TYPE) == 0 && resource_held_guest(r) == NULL;
+}
+
+static void write_guest(const struct resource *r, uint32_t self, struct sink *s)
+{
+    struct arena a = {0};
+    const struct value properties = make_property_map(NULL, r, &a);
+
+    sink_map(s, 5);
+    sink_kv_uint(s, "id", r->id);
+    sink_kv_str(s, "domain", resource_text_property(r, "Domain"));
+    sink_kv_str(s, "uri", type_get_text(type_find(r->type), &properties, "Uri", &a));
+    sink_kv_bool(s, "is_owner", r->group->owner == self);
+    sink_kv_bool(s, "runs_here", r->group->owner == self && r->state == RESOURCE_ONLINE);
+    arena_release(&a);
+}
+
+/* Returns the number of guests. */
+static unsigned write_input(const struct cluster *c, const struct node *self, bool is_periodic,
+                            struct bytes *out)
+{
+    const struct resource_span guests = cluster_resources_of_type(c, GUEST_TYPE);
+    struct msgpack_sink m;
+    unsigned count = 0;
+
+    msgpack_sink_init(&m, out);
+    sink_map(&m.sink, 3);
+    sink_kv_str(&m.sink, "node", self->name);
+    sink_kv_bool(&m.sink, "settle", is_periodic);
+    sink_kv_array_begin(&m.sink, "guests");
+    for (unsigned i = 0; i < guests.count && count < GUESTS_MAX; i++) {
+        const struct resource *r = guests.items[i];
+
+        if (!needs_summary(r) || !group_is_allowed_on(r->group, self) ||
+            resource_is_unused_on(r, self))
+            continue;
+        write_guest(r, self->id, &m.sink);
+        count++;
+    }
+    sink_end(&m.sink);
+    return count;
+}
+
+static void on_process_exit(int end, void *data)
+{
+    struct summaries_run *run = data;
+    struct check_results found = {0};
+
+    bytes_append(&run->output, "", 1);
+    for (char *line = (char *)run->output.data, *next; (next = strchr(line, '\n')) != NULL;
+         line = next + 1) {
+        const char *at = line;
+        uint64_t id;
+
+        *next = '\0';
+        if (scan_u64(&at, &id) && scan_text(&at, " "))
+            check_results_add(&found, run->self, id, at);
+    }
+    check_results_sort(&found);
+    run->done(&found, end == 0, run->data);
+    check_results_release(&found);
+    bytes_release(&run->input);
+    bytes_release(&run->output);
+    free(run);
+}
+
+struct summaries_run *summaries_start(const struct standby_config *config, bool is_periodic,
+                                      summaries_done done, void *data)
+{
+    const struct cluster *c = replica_cluster(config->replica);
+    const struct node *self = cluster_node(c, config->self);
+    struct summaries_run *run = NULL;
+    struct bytes input = BYTES_INIT;
+    struct arena a = {0};
+    const char *driver =
+        self != NULL && !self->witness && write_input(c, self, is_periodic, &input) > 0
+            ? driver_program(type_find(GUEST_TYPE)->driver, &a)
+            : NULL;
+
+    if (driver != NULL) {
+        run = xmalloc(sizeof *run);
+        *run = (struct summaries_run){.input = input, .self = self->id, .done = done, .data = data};
+        const struct subprocess_plan plan = {
+            .args = (char *[]){arena_strdup(&a, driver), (char[]){"summarize"}, NULL},
+            .input = &run->input,
+            .timeout_ms = TIMEOUT_MS,
+            .output = &run->output,
+            .output_bytes_max = (size_t)GUESTS_MAX * GUEST_SUMMARY_BYTES_MAX,
+            .done = on_process_exit,
+            .data = run};
+
+        subprocess_start(config->loop, &plan, &run->process);
+    } else {
+        bytes_release(&input);
+    }
+    arena_release(&a);
+    return run;
+}
+
+void summaries_kill(struct summaries_run *run)
+{
+    subprocess_kill(run->process);
+}
+
+unsigned summaries_write(const struct check_results *summaries, uint32_t node, struct sink *s)
+{
+    unsigned count = 0;
+
+    sink_kv_array_begin(s, "guests");
+    for (unsigned i = 0; i < summaries->count; i++) {
+        if (summaries->items[i].node != node)
+            continue;
+        sink_map(s, 2);
+        sink_kv_uint(s, "resource", summaries->items[i].resource);
+        sink_kv_str(s, "text", summaries->items[i].text);
+        count++;
+    }
+    sink_end(s);
+    return count;
+}
+
+void summaries_read(struct check_results *summaries, uint32_t node, const struct value *map)
+{
+    const struct value *list = value_array_or_empty(map, "guests");
+    const char *text;
+
+    for (uint32_t i = 0; i < list->len && i < GUESTS_MAX; i++)
+        if (value_get_str(&list->items[i], "text", GUEST_SUMMARY_BYTES_MAX, &text))
+            check_results_add(summaries, node, value_number(&list->items[i], "resource"), text);
+    check_results_sort(summaries);
+}
+
+static bool scan_number(const char **at, uint64_t *ret)
+{
+    return scan_hex(at, ret) && scan_text(at, " ");
+}
+
+bool summaries_find(const struct check_results *summaries, uint32_t node, const struct resource *r,
+                    struct guest_summary *ret)
+{
+    const char *at = needs_summary(r) ? check_results_find_text(summaries, node, r->id) : NULL;
+    const char *domain = at != NULL ? resource_text_property(r, "Domain") : "";
+    struct guest_summary found;
+    uint64_t source;
+
+    if (at == NULL || !scan_number(&at, &source) ||
+        source != digest_bytes(domain, strlen(domain)) || !scan_number(&at, &found.version))
+        return false;
+    for (enum guest_part part = 0; part < GUEST_PARTS; part++)
+        if (!scan_number(&at, &found.digests[part]))
+            return false;
+    found.identity = at;
+    at += strspn(at, "0123456789abcdef-:,");
+    if (!scan_text(&at, ". "))
+        return false;
+    found.problem = at;
+    *ret = found;
+    return true;
+}

@@ -1,0 +1,37 @@
+/* Collects the summaries (resources/driver/guest_summary.h) of the guests that this node may own,
+ * running or not, unless the cluster holds them. One process serves all guests. Loop thread.
+ *
+ * The results are a struct check_results by resource id, whose texts are the lines after their ID.
+ * They go only to other nodes, and into no view or log. */
+#ifndef HOLDFAST_NODE_CHECKS_GUEST_SUMMARIES_H
+#define HOLDFAST_NODE_CHECKS_GUEST_SUMMARIES_H
+
+#include "node/checks/standby.h"
+#include "resources/driver/guest_summary.h"
+
+struct summaries_run;
+
+/* Start the process; NULL: there are no such guests. `done` is called once, later. `summaries`
+ * lacks the guests that the run has not reached, and is valid during the call. */
+typedef void (*summaries_done)(const struct check_results *summaries, bool is_whole, void *data);
+struct summaries_run *summaries_start(const struct standby_config *config, bool is_periodic,
+                                      summaries_done done, void *data);
+void summaries_kill(struct summaries_run *run);
+
+/* Write the map entry `guests` with the summaries of `node`. Returns the number of items. */
+unsigned summaries_write(const struct check_results *summaries, uint32_t node, struct sink *s);
+/* Add the summaries that `node` has sent in the untrusted `map`. */
+void summaries_read(struct check_results *summaries, uint32_t node, const struct value *map);
+
+/* The texts borrow from the list. */
+struct guest_summary {
+    uint64_t version, digests[GUEST_PARTS];
+    const char *identity; /* Ends at a full stop. */
+    const char *problem;
+};
+/* Get the summary of `r` on `node`. Returns false if there is none for its present Domain, or if
+ * `r` is no guest that needs one. `summaries` may be NULL. Pure. */
+bool summaries_find(const struct check_results *summaries, uint32_t node, const struct resource *r,
+                    struct guest_summary *ret);
+
+#endif

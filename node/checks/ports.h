@@ -1,0 +1,28 @@
+/* Finds ports that a resource's definition names, and that something else uses on this node. Only
+ * binds sockets to numeric addresses, so it does not block. Loop thread. */
+#ifndef HOLDFAST_NODE_CHECKS_PORTS_H
+#define HOLDFAST_NODE_CHECKS_PORTS_H
+
+#include "groupmgr/groupmgr.h"
+
+struct type;
+
+struct port_conflict {
+    const char *property; /* The property that names the port; NULL: there is no conflict. */
+    uint16_t number;
+    const struct resource *user; /* NULL: another program uses the port. */
+    /* Groups that share a port may be kept on different nodes, and a health check may go through a
+     * proxy that runs on every node. */
+    bool may_be_meant;
+};
+
+/* Get the first port of the resource `r` (type `t`) that is in use on this node, `self`. */
+struct port_conflict find_port_conflict(const struct cluster *c, uint32_t self,
+                                        const struct resource *r, const struct type *t);
+
+enum { CLIENT_PORTS_MAX = 4 };
+/* Get the TCP ports of `r` that a node's firewall must pass, and return their number. The published
+ * ports of a container are none: the engine's own rules pass those while the container runs. */
+unsigned list_client_ports(const struct resource *r, uint16_t ret[CLIENT_PORTS_MAX]);
+
+#endif

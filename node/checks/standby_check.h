@@ -1,0 +1,86 @@
+/* One check of whether this node could start a resource. Loop thread. */
+#ifndef HOLDFAST_NODE_CHECKS_STANDBY_CHECK_H
+#define HOLDFAST_NODE_CHECKS_STANDBY_CHECK_H
+
+#include "node/checks/standby.h"
+#include "resources/schema/types.h"
+
+struct standby_check;
+/* Receives a readiness check's result. `lack` is "" if the resource could start, NULL if the check
+ * itself failed, or else the missing prerequisite, which then replaces the prediction in `disk`. */
+typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
+/* Return whether the type of `r` has prerequisites beyond being installed on the node. */
+static inline bool standby_check_applies(const struct resource *r)
+{
+    return strcmp(r->type, "Dummy") != 0;
+}
+
+/* Return whether a program checks `r`: the driver of its type, or the monitor for a process. */
+static inline bool standby_check_has_program(const struct resource *r)
+{
+    const struct type *t = type_find(r->type);
+
+    return t != NULL && (t->driver != NULL || t == type_find("process"));
+}
+
+static inline bool resource_is_active_on_node(const struct resource *r, uint32_t node)
+{
+    return r->group->owner == node && r->state != RESOURCE_FAILED && r->state != RESOURCE_OFFLINE;
+}
+
+/* Return whether a periodic standby check on `node` also blocks manual starts of `r` there. */
+bool must_block_manual_unit_start(const struct resource *r, uint32_t node);
+/* Get the type or node setting that `r` needs and this node lacks (in the arena); NULL: none. */
+const char *find_missing_type_or_setting(const struct standby_config *config,
+                                         const struct resource *r, struct arena *a);
+/* Return whether `r` is a service, and not merely an address, a disk or the like. */
+bool resource_may_create_prerequisites(const struct resource *r);
+/* Return whether `r` depends on a service, whose start may create what `r` still lacks. */
+bool resource_depends_on_program(const struct resource *r);
+/* Get the directory at which `r` mounts a file system; NULL: it mounts none. */
+const char *resource_mount_point(const struct resource *r);
+/* Return whether `g` needs another group on the same node. */
+bool group_follows_another(const struct group *g);
+
+enum standby_depth {
+    STANDBY_REGULAR,
+    /* A deeper check, whose result may be a mere warning (resources/driver/standby_question.h).
+     * Only callers with full access may see that result. */
+    STANDBY_THOROUGH,
+    STANDBY_DEEP,    /* Like STANDBY_THOROUGH, but the result has no output of the service. */
+    STANDBY_STRICT,  /* Like STANDBY_REGULAR, but ignores resource_depends_on_program(). */
+    STANDBY_PROBE,   /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
+    STANDBY_OBSERVE, /* On the owner: like STANDBY_REGULAR, with the observations of a deep check.
+                      */
+    /* Like STANDBY_REGULAR, but a move waits for the result, and would boot or resume a guest. */
+    STANDBY_BEFORE_START,
+    STANDBY_BEFORE_RESUME,
+    STANDBY_RUNNING_XML, /* On the owner: no check, but see standby_check_running_xml(). */
+};
+/* Get the map that the program of a check of `r` would read, in the arena. */
+const struct value *standby_check_input(const struct standby_config *config,
+                                        const struct resource *r, enum standby_depth depth,
+                                        struct arena *a);
+/* Start a check of `r`. `done` is called once, later.
+ *
+ * If a guest could boot here, but runs elsewhere and would keep its memory in a move, a second
+ * check follows with the XML that its owner gives. A fault of that one begins with
+ * LACK_RUNNING_GUEST. */
+struct standby_check *standby_check_start(const struct standby_config *config,
+                                          const struct resource *r, enum standby_depth depth,
+                                          standby_check_done done, void *data);
+/* Like standby_check_start(), for a map that standby_write_check_input() has written. */
+struct standby_check *standby_check_start_with_input(const struct standby_config *config,
+                                                     const struct value *question,
+                                                     standby_check_done done, void *data);
+/* Get the lines of resources/driver/standby_service.h that a check has printed. Only for `done`. */
+const char *standby_check_observations(const struct standby_check *k);
+/* Get all that the check has printed, which may be no valid UTF-8. Only for `done`. */
+const char *standby_check_output(const struct standby_check *k);
+/* Return whether that second check was due, and has given no result. Only for `done`. */
+bool standby_check_missed_guest(const struct standby_check *k);
+/* Get what STANDBY_RUNNING_XML has printed; NULL if that is no whole XML. Only for `done`. */
+const char *standby_check_running_xml(const struct standby_check *k);
+void standby_check_kill(struct standby_check *k);
+
+#endif

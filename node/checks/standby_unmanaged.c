@@ -1,0 +1,306 @@
+/* Searches this node for unmanaged services (unmanaged.h), periodically and on request. A search is
+ * one process for many resources: resources/types/unmanaged.h. A periodic pass takes one search per
+ * tick until it has visited all groups, and then replaces this node's findings. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <utlist.h>
+
+#include "base/log/log.h"
+#include "base/memory.h"
+#include "groupmgr/management.h"
+#include "groupmgr/sets.h"
+#include "net/msgpack.h"
+#include "node/checks/standby_private.h"
+#include "node/host/config/config.h"
+#include "node/replica/replica.h"
+#include "node/services/executor/stop_timeouts.h"
+#include "node/services/types/redact.h"
+#include "resources/os/subprocess.h"
+#include "resources/schema/types.h"
+
+enum {
+    VISITS_PER_SEARCH = 1000,
+    ROUTINE_MS = 10000, /* The pause between passes, */
+    FOUND_MS = 2000,    /* and while there is a finding, so that its warning ends soon. */
+    TIMEOUT_MS = 10000,
+    OUTPUT_BYTES_MAX = 1 << 16,
+    SEARCHES_MAX = 8,
+};
+
+struct sought {
+    uint64_t resource, operation;
+};
+
+struct unmanaged_search {
+    struct standby *standby;
+    struct subprocess *process;
+    struct bytes input, output;
+    struct msgpack_sink msgpack; /* Writes `input`. */
+    struct sought *sought;
+    unsigned count;
+    bool has_failed;
+    standby_found_unmanaged done;
+    void *data;
+    struct unmanaged_search *next;
+};
+
+/* ----------------------------------------------------------------- one search */
+
+static struct unmanaged_search *search_new(struct standby *s, standby_found_unmanaged done,
+                                           void *data)
+{
+    struct unmanaged_search *k = xcalloc(1, sizeof *k);
+
+    *k = (struct unmanaged_search){.standby = s, .done = done, .data = data};
+    msgpack_sink_init(&k->msgpack, &k->input);
+    sink_map(&k->msgpack.sink, 2);
+    sink_kv_str(&k->msgpack.sink, "node", s->config.file->node);
+    sink_kv_array_begin(&k->msgpack.sink, "resources");
+    return k;
+}
+
+static void search_add_if_sought(struct unmanaged_search *k, const struct resource *r)
+{
+    const struct standby_config *config = &k->standby->config;
+    const struct node *self = cluster_node(replica_cluster(config->replica), config->self);
+    struct sink *out = &k->msgpack.sink;
+    struct arena a = {0};
+
+    if (self == NULL || !unmanaged_is_sought_on(r, self) || unmanaged_is_probed(r))
+        return;
+    k->sought = xrealloc(k->sought, (k->count + 1) * sizeof *k->sought);
+    k->sought[k->count++] = (struct sought){r->id, r->operation};
+    sink_map(out, 4);
+    sink_kv_uint(out, "id", r->id);
+    sink_kv_str(out, "type", r->type);
+    sink_kv_str(out, "name", resource_definition(r)->name);
+    sink_kv_map_begin(out, "properties");
+    const struct value all = make_property_map(NULL, r, &a);
+    const struct type *t = type_find(r->type);
+    for (uint32_t i = 0; i < all.len; i++) {
+        if (property_is_secret(t, all.pairs[i].key.str))
+            continue;
+        sink_value(out, &all.pairs[i].key);
+        sink_value(out, &all.pairs[i].value);
+    }
+    sink_end(out);
+    arena_release(&a);
+}
+
+/* The output is in the order of the input. */
+static void parse_findings(struct unmanaged_search *k, struct check_results *ret)
+{
+    unsigned next = 0;
+
+    bytes_append(&k->output, "", 1);
+    for (char *line = (char *)k->output.data, *end; (end = strchr(line, '\n')) != NULL;
+         line = end + 1) {
+        char *instance, text[48];
+        uint64_t id = strtoull(line, &instance, 10);
+
+        *end = '\0';
+        while (next < k->count && k->sought[next].resource != id)
+            next++;
+        if (next == k->count)
+            break;
+        snprintf(text, sizeof text, "%" PRIu64 "%.20s", k->sought[next].operation, instance);
+        check_results_add(ret, k->standby->config.self, id, text);
+    }
+    check_results_sort(ret);
+}
+
+static void note_coverage(const struct unmanaged_search *k, const struct check_results *found)
+{
+    const struct standby_config *config = &k->standby->config;
+
+    for (unsigned i = 0; i < k->count; i++) {
+        const struct sought *one = &k->sought[i];
+
+        if (check_results_find(found, config->self, one->resource) != NULL)
+            coverage_note(config->coverage, one->resource, COVERAGE_PROBE, COVERAGE_FAULT,
+                          UNMANAGED_TEXT_FOUND);
+        else
+            coverage_note(config->coverage, one->resource, COVERAGE_PROBE,
+                          k->has_failed ? COVERAGE_NOT_POSSIBLE : COVERAGE_PASSED,
+                          k->has_failed ? "the search failed or timed out" : UNMANAGED_TEXT_ABSENT);
+    }
+}
+
+/* A search that was killed has still printed what it found before it hung. */
+static void search_finish(struct unmanaged_search *k)
+{
+    struct check_results found = {0};
+
+    parse_findings(k, &found);
+    note_coverage(k, &found);
+    k->done(&found, k->data);
+    check_results_release(&found);
+    bytes_release(&k->input);
+    bytes_release(&k->output);
+    free(k->sought);
+    free(k);
+}
+
+static void on_search_exit(int end, void *data)
+{
+    struct unmanaged_search *k = data;
+    struct standby *s = k->standby;
+
+    k->has_failed = end != 0;
+    if (k->has_failed && !s->closing)
+        log_debug("standby", "the search for unmanaged services has failed (%d)", end);
+    LL_DELETE(s->unmanaged.searches, k);
+    s->unmanaged.search_count--;
+    search_finish(k);
+}
+
+/* Takes `k`. Its `done` is called at once if there is nothing to search for. */
+static void search_start(struct unmanaged_search *k)
+{
+    struct standby *s = k->standby;
+
+    sink_end(&k->msgpack.sink);
+    if (k->count == 0) {
+        search_finish(k);
+        return;
+    }
+    char *program = xstrdup(s->config.file->monitor);
+    const struct subprocess_plan plan = {.args =
+                                             (char *[]){program, (char[]){"find-unmanaged"}, NULL},
+                                         .input = &k->input,
+                                         .timeout_ms = TIMEOUT_MS,
+                                         .output = &k->output,
+                                         .output_bytes_max = OUTPUT_BYTES_MAX,
+                                         .done = on_search_exit,
+                                         .data = k};
+
+    LL_PREPEND(s->unmanaged.searches, k);
+    s->unmanaged.search_count++;
+    subprocess_start(s->config.loop, &plan, &k->process);
+    free(program);
+}
+
+/* ------------------------------------------------------------ periodic passes */
+
+static void log_changed_findings(const struct standby *s, const struct check_results *of,
+                                 const struct check_results *missing_in, bool is_new)
+{
+    for (unsigned i = 0; i < of->count; i++) {
+        const struct check_result *f = &of->items[i];
+        const struct resource *r =
+            cluster_resource(replica_cluster(s->config.replica), f->resource);
+
+        if (f->node == s->config.self && r != NULL &&
+            check_results_find(missing_in, f->node, f->resource) == NULL)
+            log_info("standby", "%s %s on this node outside the cluster's control", r->name,
+                     is_new ? "runs" : "no longer runs");
+    }
+}
+
+static void merge_own_findings(struct standby *s)
+{
+    struct unmanaged_state *u = &s->unmanaged;
+    unsigned count_before = u->findings.count;
+
+    check_results_drop_node(&u->findings, s->config.self);
+    s->changed |= u->findings.count != count_before || u->searched.count + u->probed.count > 0;
+    check_results_add_all(&u->findings, &u->probed);
+    for (unsigned i = 0; i < u->searched.count; i++) {
+        const struct check_result *f = &u->searched.items[i];
+
+        if (check_results_find(&u->probed, f->node, f->resource) == NULL)
+            check_results_add(&u->findings, f->node, f->resource, f->text);
+    }
+    check_results_sort(&u->findings);
+}
+
+const struct check_results *standby_searched_services(const struct standby *s)
+{
+    return &s->unmanaged.searched;
+}
+
+void standby_set_probed_services(struct standby *s, const struct check_results *own)
+{
+    check_results_release(&s->unmanaged.probed);
+    check_results_add_all(&s->unmanaged.probed, own);
+    check_results_sort(&s->unmanaged.probed);
+    merge_own_findings(s);
+}
+
+static void finish_pass(struct standby *s)
+{
+    struct unmanaged_state *u = &s->unmanaged;
+
+    check_results_sort(&u->in_pass);
+    log_changed_findings(s, &u->in_pass, &u->searched, true);
+    log_changed_findings(s, &u->searched, &u->in_pass, false);
+    check_results_release(&u->searched);
+    u->searched = u->in_pass;
+    u->in_pass = (struct check_results){0};
+    merge_own_findings(s);
+    u->pause_ms = u->searched.count > 0 ? FOUND_MS : ROUTINE_MS;
+    u->passed_ms = uv_now(s->config.loop);
+}
+
+static void on_periodic_search_done(const struct check_results *found, void *data)
+{
+    struct standby *s = data;
+
+    s->unmanaged.is_searching = false;
+    check_results_add_all(&s->unmanaged.in_pass, found);
+    if (s->unmanaged.next_group == 0)
+        finish_pass(s);
+}
+
+void standby_search_unmanaged_if_due(struct standby *s)
+{
+    const struct cluster *c = replica_cluster(s->config.replica);
+    struct unmanaged_state *u = &s->unmanaged;
+
+    if (u->is_searching ||
+        (u->next_group == 0 && uv_now(s->config.loop) < u->passed_ms + u->pause_ms))
+        return;
+    struct unmanaged_search *k = search_new(s, on_periodic_search_done, s);
+    const struct group *g = cluster_group(c, u->next_group);
+
+    if (g == NULL) { /* The pass begins, or begins again since its next group was deleted. */
+        check_results_release(&u->in_pass);
+        g = cluster_next_group(c, NULL);
+    }
+    /* Released services are meant to run unmanaged, and another manager may move them. */
+    if (cluster_management(c) != MANAGEMENT_MANAGED)
+        g = NULL;
+    for (unsigned visits = 0; g != NULL && visits < VISITS_PER_SEARCH;
+         g = cluster_next_group(c, g)) {
+        for (unsigned i = 0; i < g->resource_count; i++)
+            search_add_if_sought(k, g->resources[i]);
+        visits += 1 + g->resource_count;
+    }
+    u->next_group = g != NULL ? g->id : 0;
+    u->is_searching = true;
+    search_start(k);
+}
+
+/* ------------------------------------------------------------------- requests */
+
+bool standby_find_unmanaged(struct standby *s, const struct value *ids,
+                            standby_found_unmanaged done, void *data)
+{
+    if (s == NULL || s->closing || s->unmanaged.search_count >= SEARCHES_MAX)
+        return false;
+    struct unmanaged_search *k = search_new(s, done, data);
+
+    VALUE_EACH (id, ids)
+        if (id->type == VALUE_UINT)
+            search_add_if_sought(k, cluster_resource(replica_cluster(s->config.replica), id->uint));
+    search_start(k);
+    return true;
+}
+
+void standby_kill_unmanaged_searches(struct standby *s)
+{
+    for (const struct unmanaged_search *k = s->unmanaged.searches; k != NULL; k = k->next)
+        subprocess_kill(k->process);
+}

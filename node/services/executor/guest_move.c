@@ -1,0 +1,39 @@
+#include "node/services/executor/guest_move.h"
+
+#include "base/proplist.h"
+#include "groupmgr/held_guest.h"
+#include "groupmgr/move_check.h"
+#include "node/services/executor/stop_timeouts.h"
+#include "resources/schema/types.h"
+#include "resources/types/vm/given.h"
+
+/* The driver chooses alike, in stop_prefers_migration(). */
+static bool properties_keep_memory(const struct type *t, const struct resource *r)
+{
+    struct arena a = {0};
+    const struct value properties = make_property_map(NULL, r, &a);
+    bool has_state_path = type_has(t, &properties, "StatePath");
+    bool saves = has_state_path && type_get_dword(t, &properties, "OfflineAction") == ACTION_SAVE;
+    bool migrates = type_has(t, &properties, "LiveMigration")
+                        ? type_get_dword(t, &properties, "LiveMigration") != 0
+                        : has_state_path && resource_held_guest(r) != NULL;
+
+    arena_release(&a);
+    return saves || migrates;
+}
+
+bool guest_move_keeps_memory(const struct resource *r, const struct group *moving)
+{
+    const struct type *t = type_find(r->type);
+    struct proplist_property found;
+    uint32_t action;
+
+    if (!resource_needs_move_check(r) || r->state != RESOURCE_ONLINE)
+        return false;
+    if (moving != NULL &&
+        type_find_instruction(t, moving->operation.instructions, moving->operation.instructions_len,
+                              &found) == 0 &&
+        proplist_value_dword(&found.value, &action) == 0)
+        return action == ACTION_SAVE || action >= ACTION_MIGRATE;
+    return properties_keep_memory(t, r);
+}

@@ -1,0 +1,384 @@
+/* Warns of nodes that could not take over a group: a standby check has found a prerequisite missing
+ * (node/checks/standby.h), or a start was refused. There is one warning for each node. Also
+ * warns of groups that no other node may run, and of nodes whose clock, release or SameFiles have
+ * drifted from the others. */
+#include <ctype.h>
+#include <string.h>
+
+#include "base/format/duration.h"
+#include "base/format/shell_quote.h"
+#include "groupmgr/alternatives.h"
+#include "groupmgr/cluster_stop.h"
+#include "groupmgr/sets.h"
+#include "node/checks/check_results.h"
+#include "node/checks/drift.h"
+#include "node/checks/files/file_findings.h"
+#include "node/checks/files/survey_terms.h"
+#include "node/checks/same_files.h"
+#include "node/status/warnings/attention_private.h"
+#include "resources/os/file_hashes.h"
+
+bool node_is_failover_target(const struct node *n, const struct resource *r)
+{
+    return r != NULL && (r->group->owner != n->id || resource_is_spare_copy(r)) &&
+           resource_is_desired(r) && resource_possible_on(r, n->id) && !resource_is_unused_on(r, n);
+}
+
+static bool is_running_copy_on(const struct node *n, const struct resource *r)
+{
+    return r != NULL && r->original != NULL && r->group->owner == n->id &&
+           r->state == RESOURCE_ONLINE;
+}
+
+/* A failed group gets another warning, which has the missing prerequisite as its cause. Findings
+ * about files are shown nevertheless, since a service that lacks a file merely exits. */
+static bool lack_is_shown(const struct node *n, const struct resource *r)
+{
+    return is_running_copy_on(n, r) ||
+           (node_is_failover_target(n, r) && r->group->state != GROUP_FAILED);
+}
+
+/* A start may pull a missing image, and another image may do as well, so that is only a notice. */
+static enum attention_kind kind_of_lack(const char *text)
+{
+    return lack_is_about_image(text) ? ATTENTION_IMAGE_MISSING : ATTENTION_STANDBY_UNFIT;
+}
+
+/* List what keeps `n` from taking over: first the missing prerequisites, then the files. Returns
+ * whether the starts may work nevertheless. */
+static bool list_defects(const struct finder *f, const struct node *n,
+                         const struct check_results *lacks, enum attention_kind kind,
+                         struct attention_defects *defects)
+{
+    const struct file_findings *files = kind == ATTENTION_STANDBY_UNFIT ? f->facts->files : NULL;
+    bool may_start = false;
+
+    for (unsigned i = 0; i < lacks->count; i++) {
+        if (lacks->items[i].node != n->id || kind_of_lack(lacks->items[i].text) != kind)
+            continue;
+        const struct resource *r = cluster_resource(f->facts->cluster, lacks->items[i].resource);
+
+        if (!lack_is_shown(n, r))
+            continue;
+        attention_add_defect(f, defects, r, n, lacks->items[i].text);
+        may_start |= lack_may_allow_start(lacks->items[i].text);
+    }
+    may_start |= defects->count == 0;
+    for (unsigned i = 0; files != NULL && i < files->count; i++) {
+        const struct file_finding *found = &files->items[i];
+
+        if (found->node != n->id || found->kind != FILE_FINDING_UNFIT)
+            continue;
+        const struct resource *r = cluster_resource(f->facts->cluster, found->resource);
+
+        if (node_is_failover_target(n, r) &&
+            !(lack_is_shown(n, r) &&
+              file_finding_is_named_in(found, check_results_find_text(lacks, n->id, r->id))))
+            attention_add_finding(f, defects, r, n, found);
+    }
+    return may_start;
+}
+
+static bool is_first_of_its_resource(const struct attention_defects *l, unsigned position)
+{
+    for (unsigned i = 0; i < position; i++)
+        if (l->items[i].resource == l->items[position].resource)
+            return false;
+    return true;
+}
+
+/* Join the first defects of the first resources, and name all resources but the first. */
+static const char *format_reasons(const struct finder *f, struct attention_defects *l,
+                                  struct attention_names *others)
+{
+    const char *reasons = l->items[0].text;
+
+    l->items[0].is_in_text = true;
+    for (unsigned i = 1; i < l->count; i++) {
+        struct attention_defect *d = &l->items[i];
+
+        if (!is_first_of_its_resource(l, i))
+            continue;
+        d->is_in_text = others->count < ATTENTION_NAMES_MAX;
+        if (d->is_in_text && strstr(reasons, d->text) == NULL)
+            reasons = arena_printf(f->a, "%s; for %s, %s", reasons, d->resource->name, d->text);
+        attention_names_add(others, d->resource->name);
+    }
+    return reasons;
+}
+
+static void check_failover_readiness(const struct finder *f, const struct node *n,
+                                     const struct check_results *lacks, enum attention_kind kind)
+{
+    struct attention_defects defects = {0};
+    struct attention_names others = {0};
+    bool may_start = list_defects(f, n, lacks, kind, &defects);
+
+    if (defects.count == 0)
+        return;
+    const struct resource *first = defects.items[0].resource;
+    const char *reasons = format_reasons(f, &defects, &others);
+    struct attention_item *item = attention_add_for_object(f, kind, n->id, n->name);
+    const char *more = others.count == 0
+                           ? ""
+                           : arena_printf(f->a, " (nor %s)", attention_format_names(f, &others));
+
+    item->defects = defects;
+    if (is_running_copy_on(n, first)) {
+        item->text = arena_printf(f->a, "node %s runs resource %s, but could not restart it%s: %s",
+                                  n->name, first->name, more, reasons);
+        item->advice = arena_printf(f->a, "fix that on %s, and leave the copy running", n->name);
+        return;
+    }
+    item->text = arena_printf(f->a, "node %s %s resource %s of group %s%s: %s", n->name,
+                              may_start ? "is not ready to take over" : "could not start",
+                              first->name, first->group->name, more, reasons);
+    item->advice = arena_printf(
+        f->a,
+        "%s on %s; if the resource is not meant to run there, "
+        "`holdfast resource owners %s remove %s`",
+        kind == ATTENTION_IMAGE_MISSING ? "pull or load the image" : "fix that", n->name,
+        shell_operand(resource_definition(first)->name).text, shell_operand(n->name).text);
+    if (defects.items[0].accept != NULL)
+        item->advice = arena_printf(f->a, "%s; if it does not need that path, `%s`", item->advice,
+                                    defects.items[0].accept);
+}
+
+/* Get the first resource whose possible owners exclude a node that could otherwise take over `g`;
+ * NULL if some other node may run `g`, or the cluster has no other node that runs groups. */
+static const struct resource *find_resource_that_pins(const struct cluster *c,
+                                                      const struct group *g)
+{
+    const struct resource *found = NULL;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        if (n->id == g->owner || n->witness)
+            continue;
+        if (group_is_allowed_on(g, n))
+            return NULL;
+        for (unsigned i = 0; found == NULL && i < g->resource_count; i++)
+            if (!resource_possible_on(g->resources[i], n->id) &&
+                !resource_is_alternative(g->resources[i]))
+                found = g->resources[i];
+    }
+    return found;
+}
+
+/* A group that prefers just its only possible owner is meant to stay there. */
+static bool group_has_no_standby(const struct finder *f, struct finding *found)
+{
+    const struct group *g = found->group;
+
+    return g->set == NULL && g->state == GROUP_ONLINE &&
+           !(g->preferred_count == 1 && g->preferred[0] == g->owner) &&
+           find_resource_that_pins(f->facts->cluster, g) != NULL;
+}
+
+static void describe_groups_without_standby(const struct finder *f, const struct fold *fold,
+                                            struct attention_item *item)
+{
+    const struct group *g = fold->oldest.group;
+    const char *owner = cluster_node_name(f->facts->cluster, g->owner);
+    const char *resource = find_resource_that_pins(f->facts->cluster, g)->name;
+
+    item->text = arena_printf(
+        f->a, "%s cannot fail over: the possible owners of %s resources allow no node but %s",
+        format_warning_subject(f, fold), warning_covers_one_group(fold) ? "its" : "their", owner);
+    item->advice = arena_printf(f->a,
+                                "`holdfast resource owners %s add NODE`; if the group is meant to "
+                                "stay there, `holdfast group set %s`",
+                                shell_operand(resource).text,
+                                shell_operand_with(g->name, "--preferred", owner).text);
+}
+
+const struct group_rule attention_no_standby_rule = {
+    ATTENTION_NO_STANDBY, BY_OWNER, false, group_has_no_standby, describe_groups_without_standby};
+
+static bool node_with_id_is_up(const struct finder *f, uint32_t id)
+{
+    const struct node *n = cluster_node(f->facts->cluster, id);
+
+    return n != NULL && n->state != NODE_DOWN;
+}
+
+static const char *get_file_hash_on_node(const struct finder *f, const struct node *n,
+                                         const struct resource *r, unsigned position)
+{
+    const char *hash = same_files_hash(f->facts->hashes, n->id, r, position);
+
+    return n->state != NODE_DOWN && hash != NULL && isxdigit((unsigned char)hash[0]) ? hash : NULL;
+}
+
+/* Get a node whose copy of a file equals that of most nodes. The group's owner wins a tie. */
+static const struct node *find_node_with_majority_hash(const struct finder *f,
+                                                       const struct resource *r, unsigned position)
+{
+    const struct node *nodes[NODES_MAX], *best = NULL;
+    const char *hashes[NODES_MAX + 1];
+    unsigned count = 0, most = 0;
+
+    for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;)
+        if ((hashes[count] = get_file_hash_on_node(f, n, r, position)) != NULL)
+            nodes[count++] = n;
+    for (unsigned i = 0; i < count; i++) {
+        unsigned votes = nodes[i]->id == r->group->owner;
+
+        for (unsigned k = 0; k < count; k++)
+            votes += memcmp(hashes[i], hashes[k], FILE_HASH_CHARS) == 0 ? 2 : 0;
+        best = votes > most ? nodes[i] : best;
+        most = votes > most ? votes : most;
+    }
+    return best;
+}
+
+static bool is_reported_as_unfit(const struct finder *f, const struct node *n,
+                                 const struct resource *r, const char *path)
+{
+    const struct file_findings *all = f->facts->files;
+
+    for (unsigned i = 0; all != NULL && i < all->count; i++)
+        if (all->items[i].resource == r->id && all->items[i].node == n->id &&
+            all->items[i].kind == FILE_FINDING_UNFIT && strcmp(all->items[i].path, path) == 0)
+            return node_is_failover_target(n, r);
+    return false;
+}
+
+static void compare_file_across_nodes(const struct finder *f, const struct resource *r,
+                                      const char *path, unsigned position,
+                                      struct attention_names faults[NODES_MAX])
+{
+    const struct node *usual = find_node_with_majority_hash(f, r, position), *n = NULL;
+
+    for (unsigned i = 0; (n = cluster_next_node(f->facts->cluster, n)) != NULL; i++) {
+        const char *hash = same_files_hash(f->facts->hashes, n->id, r, position), *fault;
+
+        if (hash == NULL || n->state == NODE_DOWN)
+            continue;
+        if (is_reported_as_unfit(f, n, r, path))
+            continue;
+        if (hash[0] == FILE_HASH_MISSING)
+            fault = "is missing";
+        else if (get_file_hash_on_node(f, n, r, position) == NULL)
+            fault =
+                arena_printf(f->a, "is not a readable file of at most %d MiB", FILE_HASHED_MIB_MAX);
+        else if (memcmp(hash, get_file_hash_on_node(f, usual, r, position), FILE_HASH_CHARS) != 0)
+            fault = arena_printf(f->a, "differs from the file on %s", usual->name);
+        else
+            continue;
+        attention_names_add(&faults[i],
+                            arena_printf(f->a, "%s of resource %s %s", path, r->name, fault));
+    }
+}
+
+static void compare_group_files(const struct finder *f, const struct group *g,
+                                struct attention_names faults[NODES_MAX])
+{
+    for (unsigned i = 0; g->set == NULL && i < g->resource_count; i++) {
+        const struct strings *paths = &g->resources[i]->same_files;
+        unsigned position = 0;
+
+        for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
+            compare_file_across_nodes(f, g->resources[i], paths->text + at, position++, faults);
+    }
+}
+
+static void warn_of_differing_files(const struct finder *f)
+{
+    const struct cluster *c = f->facts->cluster;
+    struct attention_names faults[NODES_MAX] = {0}, *of = faults;
+
+    if (f->facts->hashes == NULL || f->facts->hashes->count == 0)
+        return;
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        compare_group_files(f, g, faults);
+    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
+        compare_group_files(f, set, faults);
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL; of++) {
+        if (of->count == 0)
+            continue;
+        struct attention_item *item =
+            attention_add_for_object(f, ATTENTION_FILES_DIFFER, n->id, n->name);
+        item->text = arena_printf(f->a, "on node %s, %s", n->name, attention_format_names(f, of));
+    }
+}
+
+static void warn_of_guest_definitions(const struct finder *f, const struct node *n)
+{
+    const struct check_results *all = f->facts->definitions;
+    struct attention_item *item = NULL;
+
+    for (unsigned i = 0; all != NULL && i < all->count; i++) {
+        const struct resource *r = cluster_resource(f->facts->cluster, all->items[i].resource);
+
+        if (all->items[i].node != n->id || r == NULL)
+            continue;
+        if (item == NULL) {
+            item = attention_add_for_object(f, ATTENTION_DEFINITION_UNSYNCED, n->id, n->name);
+            item->text = arena_printf(f->a, "on node %s, guest %s: %s", n->name, r->name,
+                                      all->items[i].text);
+        }
+        attention_names_add(&item->names, r->name);
+    }
+}
+
+static void check_clocks(const struct finder *f)
+{
+    struct attention_item *item = NULL;
+
+    for (unsigned i = 0; i < f->facts->member_count; i++) {
+        const struct member_facts *m = &f->facts->members[i];
+
+        if (!node_with_id_is_up(f, m->id) || !node_with_id_is_up(f, m->clock_against))
+            continue;
+        if (item == NULL) {
+            item = attention_add(f, ATTENTION_CLOCK_DIFFERS, NULL);
+            item->text = arena_printf(f->a, "the clocks of %s and %s are %s apart", m->name,
+                                      cluster_node_name(f->facts->cluster, m->clock_against),
+                                      text_duration(f->a, m->clock_apart_ms));
+        }
+        attention_names_add(&item->names, m->name);
+    }
+}
+
+static void check_versions(const struct finder *f)
+{
+    const struct member_facts *all = f->facts->members, *newest = NULL;
+    struct attention_names names = {0};
+
+    for (unsigned i = 0; i < f->facts->member_count; i++)
+        if (node_with_id_is_up(f, all[i].id) && all[i].version != NULL &&
+            (newest == NULL || version_is_older(newest->version, all[i].version)))
+            newest = &all[i];
+    if (newest == NULL)
+        return;
+    for (unsigned i = 0; i < f->facts->member_count; i++)
+        if (node_with_id_is_up(f, all[i].id) && all[i].version != NULL &&
+            version_is_older(all[i].version, newest->version))
+            attention_names_add(&names, all[i].name);
+    if (names.count == 0)
+        return;
+    struct attention_item *item = attention_add(f, ATTENTION_VERSION_DIFFERS, NULL);
+    item->names = names;
+    item->text = arena_printf(f->a, "the release on %s is older than %s on %s",
+                              attention_format_names(f, &names), newest->version, newest->name);
+}
+
+void attention_check_failover_targets(const struct finder *f)
+{
+    const struct cluster *c = f->facts->cluster;
+    struct check_results lacks = check_results_with_refused_starts(f->facts->lacks, c);
+
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        if (n->state == NODE_DOWN)
+            continue;
+        check_failover_readiness(f, n, &lacks, ATTENTION_STANDBY_UNFIT);
+        check_failover_readiness(f, n, &lacks, ATTENTION_IMAGE_MISSING);
+        attention_check_guest_memory(f, n);
+        warn_of_guest_definitions(f, n);
+    }
+    check_results_release(&lacks);
+    attention_check_evidence(f);
+    warn_of_differing_files(f);
+    check_clocks(f);
+    check_versions(f);
+}
