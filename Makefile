@@ -185,12 +185,10 @@ sources = $(sort $(filter-out %/main.c,$(wildcard $(1:=/*.c))) \
 objects = $(patsubst %.c,$(BUILD)/%.o,$(1))
 whole   = $(call objects,$(call sources,$(1)))
 
-# In a directory of resources/types/, type.c and given*.c describe the type, for every program. The
-# other files make a driver if there is a driver.c, and else a handler within the monitor. The file
-# `libs` names a driver's libraries, as pkg-config knows them.
-TYPE_SCHEMAS  := $(wildcard resources/types/*/type.c resources/types/*/given*.c)
+# A directory of resources/types/ makes a driver if it has a driver.c, and else a handler within the
+# monitor. The file `libs` names a driver's libraries, as pkg-config knows them.
 DRIVER_NAMES  := $(patsubst resources/types/%/driver.c,%,$(wildcard resources/types/*/driver.c))
-driver_sources = $(filter-out $(TYPE_SCHEMAS),$(call sources,$(1:%=resources/types/%)))
+driver_sources = $(call sources,$(1:%=resources/types/%))
 
 STORE_SOURCES := node/quorum/witness/pair/stores
 
@@ -278,7 +276,7 @@ $(BUILD)/clients/web/schemas.o: api/generate.py api/reference.txt clients/web/re
 	$(Q)$(COMPILER) -c -o $@ $(@:.o=.c)
 
 # The assembler includes this file, so the compiler does not list it as a dependency.
-$(BUILD)/resources/discovery/known_programs.o: resources/discovery/known_programs.json
+$(BUILD)/resources/inspect/discovery/known_programs.o: resources/inspect/discovery/known_programs.json
 
 # The files of the page, as a table in C. Directories are listed, too, so that a removal counts.
 $(BUILD)/clients/web/page.o: scripts/embed clients/web/assets.h $(shell find clients/web/page 2>/dev/null) $(BUILD)/flags

@@ -6,7 +6,7 @@
 #include "base/log/log.h"
 #include "node/daemon.h"
 #include "node/daemon_supervisor.h"
-#include "resources/link/log_reopen.h"
+#include "resources/monitor/link/log_reopen.h"
 
 static void on_certificate_reloaded(uint32_t code, const char *why, void *data)
 {

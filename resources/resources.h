@@ -50,7 +50,7 @@
 #ifndef HOLDFAST_RESOURCES_RESOURCES_H
 #define HOLDFAST_RESOURCES_RESOURCES_H
 
-#include "resources/link/monitor.h"
+#include "resources/monitor/link/monitor.h"
 #include "resources/schema/types.h"
 
 #endif

@@ -60,8 +60,8 @@ scenarios:
 	@$(if $(FINDS),build/release/tests/sim-state --file $(FINDS))
 
 # ------------------------------------------------------------ reservations
-# `make test-reservations [ONLY=nvme]` tests resources/disk/ against real targets; see tests/reservations/run.
-$(call test_program,disk,reservations/disk.c,$(call objects,$(wildcard resources/disk/*.c)) $(BASE))
+# `make test-reservations [ONLY=nvme]` tests resources/os/reservations/ against real targets; see tests/reservations/run.
+$(call test_program,disk,reservations/disk.c,$(call objects,$(wildcard resources/os/reservations/*.c)) $(BASE))
 .PHONY: test-reservations
 test-reservations: $(BUILD)/tests/disk
 	tests/reservations/run $< $(or $(ONLY),scsi)

@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 
 #include "clients/import/private.h"
-#include "resources/types/address/given.h"
+#include "resources/schema/given_address.h"
 
 /* A resource with an ocf:heartbeat agent, and the agent's parameters. */
 struct agent_use {

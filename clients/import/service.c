@@ -4,9 +4,9 @@
 #include "clients/definition/entry.h"
 #include "clients/import/private.h"
 #include "groupmgr/claim.h"
+#include "resources/schema/given_ocf_agents.h"
+#include "resources/schema/given_systemd.h"
 #include "resources/schema/types.h"
-#include "resources/types/ocf/given_agents.h"
-#include "resources/types/systemd/given.h"
 
 enum { PARAMETERS_MAX = 100 };
 

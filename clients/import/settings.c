@@ -4,7 +4,7 @@
 #include "base/array.h"
 #include "base/secret.h"
 #include "clients/import/private.h"
-#include "resources/types/ocf/given_agents.h"
+#include "resources/schema/given_ocf_agents.h"
 
 static bool names_match(const char *a, const char *b, size_t len)
 {

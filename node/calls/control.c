@@ -24,7 +24,7 @@
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/executor.h"
-#include "resources/link/monitor_protocol.h"
+#include "resources/monitor/link/monitor_protocol.h"
 
 enum {
     /* Deadline for answering resource.control, since clients give up on a node after 5 s. */

@@ -6,7 +6,7 @@
  *
  * A service's log is on the node where it runs or ran last, so the node that is asked passes the
  * question on. Files are read on a thread of the pool, which also masks the resource's secrets
- * (resources/logs/masked.h). Loop thread. */
+ * (resources/os/logs/masked.h). Loop thread. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +23,7 @@
 #include "node/replica/replica.h"
 #include "node/services/types/redact.h"
 #include "node/status/views/view_set.h"
-#include "resources/logs/read.h"
+#include "resources/os/logs/read.h"
 #include "resources/os/secret_files.h"
 
 enum { LINES_DEFAULT = 20, PEER_TIMEOUT_MS = 5000, KEPT_INDEXES_MAX = 64 };

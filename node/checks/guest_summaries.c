@@ -14,7 +14,7 @@
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/stop_timeouts.h"
-#include "resources/handler/driver_program.h"
+#include "resources/driver/handler/driver_program.h"
 #include "resources/os/subprocess.h"
 #include "resources/schema/types.h"
 

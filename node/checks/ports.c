@@ -15,7 +15,7 @@
 #include "net/socket.h"
 #include "node/checks/standby_check.h"
 #include "node/services/executor/stop_timeouts.h"
-#include "resources/types/container/given.h"
+#include "resources/schema/given_container.h"
 
 enum { PORTS_MAX = 32 }; /* Ports checked per resource; bounds the work for a range. */
 

@@ -13,7 +13,7 @@
 #include "net/address.h"
 #include "net/name_cache.h"
 #include "resources/os/netlink.h"
-#include "resources/types/address/given.h"
+#include "resources/schema/given_address.h"
 
 enum {
     SETTLE_MS = 200,  /* Until adapters_set_settle_time() is called. */

@@ -9,7 +9,7 @@
 #include "groupmgr/alternatives.h"
 #include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/network.h"
-#include "resources/types/address/given_routes.h"
+#include "resources/schema/given_address_routes.h"
 
 static struct ip_address to_ip_address(const struct given_address *given)
 {

@@ -30,7 +30,7 @@
 #include "node/host/notify.h"
 #include "node/host/peers_file.h"
 #include "node/host/small_file.h"
-#include "resources/link/monitor_protocol.h"
+#include "resources/monitor/link/monitor_protocol.h"
 
 enum {
     CALL_MS = 2000,

@@ -8,7 +8,7 @@
 
 #include "base/digest.h"
 #include "base/memory.h"
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 
 /* Get which byte of the lock file stands for the object `name`. It depends on the network
  * namespace, so that nodes which share /run do not block each other. */

@@ -18,7 +18,7 @@
 #include "base/os/spawn.h"
 #include "base/os/tree.h"
 #include "resources/driver/claim.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 #include "resources/os/cluster_processes.h"
 
 #define SCRATCH "/dev/shm"

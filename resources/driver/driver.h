@@ -5,7 +5,7 @@
  *
  * A driver is plain sequential code. Three rules make that safe:
  *
- * 1. Write a cleanup record ("hold", resources/holds/holds.h) before creating an object. The driver
+ * 1. Write a cleanup record ("hold", resources/guardian/cleanup/holds.h) before creating an object. The driver
  *    is killed when the lease expires, between any two instructions. Its guardian then releases the
  *    holds, and kills all that the driver forked.
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
@@ -38,7 +38,7 @@
 #include "base/disk_guard.h"
 #include "base/value.h"
 #include "resources/driver/protocol.h"
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/schema/copy.h"
 #include "resources/schema/types.h"
 
@@ -114,7 +114,7 @@ struct driver_ops {
      * skipped if the lease has expired. Starts nothing. May be NULL. */
     void (*clean_up)(struct driver *d);
     /* Handle a client's control request, in a separate process beside the running driver: see
-     * resources/handler/control_command.h for input, output and the exit status, which this
+     * resources/driver/handler/control_command.h for input, output and the exit status, which this
      * returns. It is killed after `time_ms`, and when the resource stops. It must not change
      * cleanup records: use program_exec(), not program_run(). Only for types with a
      * `control_property`. */
@@ -186,7 +186,7 @@ void driver_append_answer(const char *format, ...) __attribute__((format(printf,
 void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Read the clock for time limits, which leaves out the time in which the resource has waited for a
- * CPU (resources/handler/resource_clock.h). driver_progress() counts by it, too. It never goes
+ * CPU (resources/driver/handler/resource_clock.h). driver_progress() counts by it, too. It never goes
  * back, and never runs faster than clock_boot_ms(), with which it must not be compared. It runs in
  * real time once the lease has expired, with an older monitor, and outside `serve`. Any thread. */
 uint64_t driver_clock_ms(void);

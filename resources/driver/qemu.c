@@ -17,7 +17,7 @@
 #include "base/file.h"
 #include "base/os/pidfd.h"
 #include "resources/driver/driver.h"
-#include "resources/holds/process.h"
+#include "resources/guardian/cleanup/process.h"
 
 enum { TERM_MS = 2000, KILL_MS = 5000, REAP_MS = 300, REAP_STEP_MS = 10 };
 

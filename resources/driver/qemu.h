@@ -3,7 +3,7 @@
 #define HOLDFAST_RESOURCES_DRIVER_QEMU_H
 
 #include "base/value.h"
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 
 enum { GUEST_NAME_BYTES = 256, GUEST_UUID_BYTES = 37 };
 

@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/secret.h"
-#include "resources/logs/rename.h"
-#include "resources/logs/secrets.h"
+#include "resources/os/logs/rename.h"
+#include "resources/os/logs/secrets.h"
 
 /* Each driver process serves one resource, so its secrets are in static variables. */
 static struct secrets secrets;

@@ -7,7 +7,7 @@
 
 #include "base/text.h"
 #include "resources/driver/standby_question.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 
 #define ENDS_PATH " \t\n\"'`:;,()[]<>="
 

@@ -15,7 +15,7 @@
 #include "base/os/script_flaw.h"
 #include "base/os/spawn.h"
 #include "net/msgpack.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 #include "resources/os/foreign_text.h"
 #include "resources/os/privileges.h"
 

@@ -21,7 +21,7 @@
 #include "resources/driver/standby_certificate.h"
 #include "resources/driver/standby_paths.h"
 #include "resources/driver/standby_question.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 #include "resources/os/environment_file.h"
 #include "resources/os/foreign_text.h"
 

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 #include "resources/schema/filesystem_kinds.h"
-#include "resources/types/filesystem/given.h"
+#include "resources/schema/given_filesystem.h"
 
 static bool mount_would_hide_path(const char *path, const char *needed)
 {

@@ -11,7 +11,7 @@
 
 #include "resources/driver/confinement.h"
 #include "resources/driver/private.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 
 enum { LOCAL_VIEW = CONFINE_READ_ONLY | CONFINE_TO_HOST };
 

@@ -4,11 +4,11 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/os/reset_mark.h"
-#include "resources/disk/tool.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/private.h"
 #include "resources/driver/program.h"
 #include "resources/os/machine_kind.h"
+#include "resources/os/reservations/tool.h"
 #include "resources/os/watchdog_list.h"
 
 enum { RETRY_MS = 100, RETRIES_MS = 20000, MODPROBE_MS = 20000, DRY_RUN_MS = 5000 };

@@ -11,11 +11,11 @@
 
 #include "base/clock.h"
 #include "resources/guardian/child.h"
+#include "resources/guardian/cleanup/holds.h"
+#include "resources/guardian/cleanup/start_note.h"
 #include "resources/guardian/lease_end.h"
 #include "resources/guardian/pid_namespace.h"
 #include "resources/guardian/successor.h"
-#include "resources/holds/holds.h"
-#include "resources/holds/start_note.h"
 #include "resources/os/process_setup.h"
 #include "resources/os/realtime.h"
 #include "resources/os/secret_files.h"

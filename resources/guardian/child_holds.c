@@ -5,8 +5,8 @@
 
 #include "base/clock.h"
 #include "resources/guardian/child.h"
-#include "resources/holds/holds.h"
-#include "resources/holds/mount.h"
+#include "resources/guardian/cleanup/holds.h"
+#include "resources/guardian/cleanup/mount.h"
 
 enum {
     CLEAN_UP_MS = 2000, /* Time limit of a driver's clean-up, unless a HOLD_UNDO sets one. */

@@ -10,8 +10,8 @@
 #include "base/file.h"
 #include "base/os/tree.h"
 #include "resources/guardian/child.h"
-#include "resources/holds/holds.h"
-#include "resources/holds/released_daemons.h"
+#include "resources/guardian/cleanup/holds.h"
+#include "resources/guardian/cleanup/released_daemons.h"
 #include "resources/os/cgroup.h"
 #include "resources/os/realtime.h"
 

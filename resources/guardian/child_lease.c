@@ -3,8 +3,8 @@
 
 #include "base/clock.h"
 #include "resources/guardian/child.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/guardian/lease_end.h"
-#include "resources/holds/holds.h"
 
 enum {
     /* At lease expiry the guardian lets the monitor process, which gives better reports, act first

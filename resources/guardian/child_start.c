@@ -10,8 +10,8 @@
 #include "resources/guardian/child.h"
 #include "resources/guardian/exec.h"
 #include "resources/guardian/pid_namespace.h"
-#include "resources/logs/rename.h"
 #include "resources/os/cgroup.h"
+#include "resources/os/logs/rename.h"
 #include "resources/os/secret_files.h"
 
 int child_open_log(const struct guardian_plan *plan)

@@ -12,9 +12,9 @@
 #include "base/clock.h"
 #include "base/os/tree.h"
 #include "resources/guardian/child.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/guardian/lease_end.h"
 #include "resources/guardian/successor.h"
-#include "resources/holds/holds.h"
 
 enum {
     /* How long a process may stay in a system call (running no user code) during a freeze. */

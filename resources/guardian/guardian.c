@@ -16,10 +16,10 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/guardian/lease_end.h"
 #include "resources/guardian/pid_namespace.h"
 #include "resources/guardian/private.h"
-#include "resources/holds/holds.h"
 
 enum {
     STARTS_MAX = 8, /* Starts under way at the same time: see pace.h. */

@@ -118,7 +118,7 @@ struct guardian_plan {
     const char *const *check_environment;
     int stop_signal;   /* Sent to the main process's group instead of SIGTERM; 0: SIGTERM. */
     bool one_shot;
-    /* MAIN writes `note` to this file (resources/holds/start_note.h). The guardian removes it if
+    /* MAIN writes `note` to this file (resources/guardian/cleanup/start_note.h). The guardian removes it if
      * STOP has succeeded. NULL: there is none. */
     const char *note_path;
     struct bytes note;

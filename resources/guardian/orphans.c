@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/os/tree.h"
-#include "resources/holds/released_daemons.h"
+#include "resources/guardian/cleanup/released_daemons.h"
 
 enum {
     ROUND_US = 2000,

@@ -6,9 +6,9 @@
 
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "resources/guardian/cleanup/released_daemons.h"
 #include "resources/guardian/pid_namespace.h"
 #include "resources/guardian/private.h"
-#include "resources/holds/released_daemons.h"
 #include "resources/os/cgroup.h"
 
 enum { SWEEP_MS = 20 };

@@ -3,8 +3,8 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "resources/guardian/cleanup/mount_table.h"
 #include "resources/guardian/private.h"
-#include "resources/holds/mount_table.h"
 
 /* Rate limit: where containers come and go, the mount table is long and changes all the time. */
 enum { POLL_MS = 1000 };

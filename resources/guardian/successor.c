@@ -9,7 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 
 enum { WAIT_MS = 2000 }; /* Limit the wait: the old instance's guardian may be frozen, too. */
 

@@ -1,8 +1,8 @@
 /* Receives the daemon's control requests in the monitor process, and sends the replies. */
 #include "base/error.h"
 #include "net/message.h"
-#include "resources/link/monitor_protocol.h"
 #include "resources/monitor/host_private.h"
+#include "resources/monitor/link/monitor_protocol.h"
 
 static void host_on_control_done(const struct control_answer *answer, void *data)
 {

@@ -6,7 +6,7 @@
 #include <uthash.h>
 
 #include "net/rpc/rpc.h"
-#include "resources/handler/resource_clock.h"
+#include "resources/driver/handler/resource_clock.h"
 #include "resources/monitor/check_timer.h"
 #include "resources/monitor/host.h"
 #include "resources/monitor/lease.h"

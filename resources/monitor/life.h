@@ -4,8 +4,8 @@
 #define HOLDFAST_RESOURCES_LIFE_H
 
 #include "base/bytes.h"
-#include "resources/handler/handler.h"
-#include "resources/link/monitor.h"
+#include "resources/driver/handler/handler.h"
+#include "resources/monitor/link/monitor.h"
 #include "resources/monitor/unit.h"
 
 struct life {

@@ -16,7 +16,7 @@
 #include <uv.h>
 
 #include "resources/guardian/guardian.h"
-#include "resources/link/monitor.h"
+#include "resources/monitor/link/monitor.h"
 
 struct life;
 struct sampling_turns;

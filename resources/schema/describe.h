@@ -4,8 +4,8 @@
 
 #include "base/array.h"
 #include "base/format/probe_parse.h"
+#include "resources/schema/given_process.h"
 #include "resources/schema/types.h"
-#include "resources/types/process/given.h"
 
 /* The words of an instruction that chooses between a kill and a graceful stop. */
 extern const struct measure_word kill_or_stop[];

@@ -11,7 +11,7 @@
  *
  * The answer:
  *   result, error  enum disk_step_result, and its explanation
- *   path, id, holder, keys, persists, cannot_abort  as in resources/disk/
+ *   path, id, holder, keys, persists, cannot_abort  as in resources/os/reservations/
  *   use         how this node uses the disk, or nil
  *   places      an enum disk_place for each of `others`
  *

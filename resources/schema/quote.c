@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/format/shell_quote.h"
-#include "resources/types/container/given.h"
+#include "resources/schema/given_container.h"
 
 #define OPEN "\x02"
 #define CLOSE "\x03"

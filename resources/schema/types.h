@@ -1,5 +1,5 @@
 /* The resource types: their names and their private properties. Plain data, to show types or check
- * properties; what a type does is in resources/handler/handler.h. No libuv needed. Any thread. */
+ * properties; what a type does is in resources/driver/handler/handler.h. No libuv needed. Any thread. */
 #ifndef HOLDFAST_RESOURCES_TYPES_H
 #define HOLDFAST_RESOURCES_TYPES_H
 

@@ -1,10 +1,10 @@
 /* The resource handlers that are built into the monitor process. */
 #include "base/array.h"
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
 
 #include <string.h>
 
-#include "resources/handler/driven.h"
+#include "resources/driver/handler/driven.h"
 #include "resources/types/dummy/handler.h"
 #include "resources/types/process/handler.h"
 

@@ -28,12 +28,12 @@
 #include "base/os/reset_mark.h"
 #include "resources/driver/qemu.h"
 #include "resources/driver/standby_question.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 #include "resources/schema/filesystem_kinds.h"
+#include "resources/schema/given_address.h"
+#include "resources/schema/given_systemd.h"
+#include "resources/schema/given_vm.h"
 #include "resources/schema/types.h"
-#include "resources/types/address/given.h"
-#include "resources/types/systemd/given.h"
-#include "resources/types/vm/given.h"
 
 enum { TEXT_FILE_BYTES_MAX = 4 << 20 };
 

@@ -1,7 +1,7 @@
 /* A fuzz target for the replies of SCSI and NVMe disks. Each decoder gets the whole input. */
 #include <string.h>
 
-#include "resources/disk/replies.h"
+#include "resources/os/reservations/replies.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "resources/handler/driven_private.h"
+#include "resources/driver/handler/driven_private.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { HEAD_BYTES = 5, TEXT_FILLS = 255 };

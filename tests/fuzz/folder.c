@@ -14,7 +14,7 @@
 #include "node/quorum/membership/generation_file.h"
 #include "node/quorum/membership/recovery.h"
 #include "node/replica/past.h"
-#include "resources/logs/read.h"
+#include "resources/os/logs/read.h"
 #include "tests/fuzz/fuzz.h"
 
 static void read_member(const char *dir)

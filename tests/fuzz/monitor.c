@@ -4,8 +4,8 @@
 
 #include "base/text.h"
 #include "net/msgpack.h"
-#include "resources/link/monitor_protocol.h"
 #include "resources/monitor/life.h"
+#include "resources/monitor/link/monitor_protocol.h"
 #include "resources/types/process/handler.h"
 #include "resources/types/process/private.h"
 #include "tests/fuzz/fuzz.h"

@@ -1,4 +1,4 @@
-/* Calls resources/disk/ from a shell: disk VERB DEVICE [KEY]. A DEVICE that is no path is a
+/* Calls resources/os/reservations/ from a shell: disk VERB DEVICE [KEY]. A DEVICE that is no path is a
  * WWID. Prints the result, and then the message or the disk's state. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "resources/disk/reservation.h"
+#include "resources/os/reservations/reservation.h"
 
 static enum disk_result act(struct disk *d, const char *verb, uint64_t key)
 {

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <utlist.h>
 
-#include "resources/disk/reservation.h"
+#include "resources/os/reservations/reservation.h"
 #include "tests/sim/choice.h"
 #include "tests/sim/shared_disk.h"
 

@@ -1,5 +1,5 @@
-/* Simulated machines have no driver programs (resources/handler/driver_program.h). */
-#include "resources/handler/driver_program.h"
+/* Simulated machines have no driver programs (resources/driver/handler/driver_program.h). */
+#include "resources/driver/handler/driver_program.h"
 
 #include <stddef.h>
 

@@ -1,6 +1,6 @@
 /* The resources: handlers that do what the seed says, and the truth about what
  * runs where, which the cluster's own view is held against. */
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
 
 #include <assert.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "node/daemon_private.h"
 #include "node/quorum/lease/pulse_private.h"
-#include "resources/link/monitor_link.h"
+#include "resources/monitor/link/monitor_link.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 

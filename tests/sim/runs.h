@@ -4,7 +4,7 @@
 #define HOLDFAST_SIM_RUNS_H
 
 #include "groupmgr/held_guest.h"
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
 #include "tests/sim/sim.h"
 
 #define SERVICE_TYPE "Generic Application" /* It cannot tell when it is ready. */

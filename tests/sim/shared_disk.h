@@ -5,8 +5,8 @@
 #ifndef HOLDFAST_SIM_SHARED_DISK_H
 #define HOLDFAST_SIM_SHARED_DISK_H
 
-#include "resources/disk/transport.h"
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
+#include "resources/os/reservations/transport.h"
 #include "tests/sim/sim.h"
 
 #define DISK_TYPE "Physical Disk"

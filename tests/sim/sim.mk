@@ -6,10 +6,10 @@
 
 # tests/sim replaces these directories, except for the comparison of paths in mount_table.c,
 # and for the clocks of resources.
-SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os logs holds guardian driver handler)
-SIM_SOURCES  := $(TYPE_SCHEMAS) $(filter-out $(SIM_REPLACED:=/%) resources/types/% $(STORE_SOURCES)/%, \
-    $(call sources,base net consensus resources api node)) $(wildcard resources/types/*.c) resources/holds/mount_table.c \
-    resources/handler/resource_clock.c $(call sources,groupmgr)
+SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os guardian driver)
+SIM_SOURCES  := $(filter-out $(SIM_REPLACED:=/%) resources/types/% $(STORE_SOURCES)/%, \
+    $(call sources,base net consensus resources api node)) $(wildcard resources/types/*.c) resources/guardian/cleanup/mount_table.c \
+    resources/driver/handler/resource_clock.c $(call sources,groupmgr)
 SIM_PRODUCT  := $(call archive,sim/product,$(SIM_SOURCES),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log_position_report cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
@@ -48,7 +48,7 @@ $(call sim_flags,node/calls/risk.c,-include tests/sim/no_cpu_time.h)
 $(call sim_flags,$(addprefix node/host/identity/,own_id.c join_client.c key_store.c) node/host/data_dir.c \
     node/quorum/membership/recovery.c,-DSIM_FOLDER)
 $(BUILD)/tests/sim/folder.o $(BUILD)/tests/sim/wait.o: FIRST += -DSIM_FOLDER
-$(call sim_flags,resources/link/monitor_link.c resources/monitor/lease.c resources/monitor/watchdog.c \
+$(call sim_flags,resources/monitor/link/monitor_link.c resources/monitor/lease.c resources/monitor/watchdog.c \
     node/host/data_dir.c,-DSIM_FILES)
 $(BUILD)/tests/sim/loop.o $(BUILD)/tests/sim/watchdog.o: FIRST += -DSIM_FILES
 

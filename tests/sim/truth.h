@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
 
 /* Of a node, by its id: on its machine. */
 bool truth_runs(uint64_t resource, uint32_t node);

@@ -12,7 +12,7 @@
 #include "node/quorum/membership/disk_witness.h"
 #include "node/services/types/disk_settings.h"
 #include "node/status/views/disk_verdict.h"
-#include "resources/disk/reservation.h"
+#include "resources/os/reservations/reservation.h"
 
 static const struct value *get_reservation_keys(const struct disk_job *j)
 {

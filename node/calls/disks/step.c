@@ -9,7 +9,7 @@
 #include "node/calls/server/server.h"
 #include "node/peers/inquiry.h"
 #include "node/peers/relay/relay.h"
-#include "resources/handler/driver_program.h"
+#include "resources/driver/handler/driver_program.h"
 #include "resources/os/subprocess.h"
 #include "resources/schema/disk_step.h"
 

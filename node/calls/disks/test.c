@@ -11,7 +11,7 @@
 #include "base/format/shell_quote.h"
 #include "node/calls/disks/job.h"
 #include "node/status/views/disk_verdict.h"
-#include "resources/disk/reservation.h"
+#include "resources/os/reservations/reservation.h"
 
 static void write_disk_test_result(struct disk_job *j, struct sink *s)
 {

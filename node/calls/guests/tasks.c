@@ -8,8 +8,8 @@
 #include "net/msgpack.h"
 #include "node/checks/standby_check.h"
 #include "node/replica/replica.h"
+#include "resources/driver/handler/driver_program.h"
 #include "resources/driver/protocol.h"
-#include "resources/handler/driver_program.h"
 #include "resources/os/subprocess.h"
 #include "resources/schema/types.h"
 

@@ -4,7 +4,7 @@
 
 #include "base/format/sanitize.h"
 #include "base/text.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/schema/types.h"
 

@@ -1,11 +1,11 @@
-/* Turns what is known of a running service (resources/discovery/protocol.h) and its administrator's
+/* Turns what is known of a running service (resources/inspect/discovery/protocol.h) and its administrator's
  * answers into the definition of a group, and into the steps that hand the service over. Pure.
  * Everything lives in one arena. */
 #ifndef HOLDFAST_NODE_CALLS_PROPOSAL_PROPOSAL_H
 #define HOLDFAST_NODE_CALLS_PROPOSAL_PROPOSAL_H
 
 #include "groupmgr/groupmgr.h"
-#include "resources/discovery/protocol.h"
+#include "resources/inspect/discovery/protocol.h"
 
 /* Where the service's data is to live. */
 enum data_home {

@@ -11,9 +11,9 @@
 #include "base/os/spawn.h"
 #include "node/calls/report/excerpt.h"
 #include "node/calls/report/private.h"
-#include "resources/logs/name.h"
-#include "resources/logs/owner.h"
-#include "resources/logs/rotate.h"
+#include "resources/os/logs/name.h"
+#include "resources/os/logs/owner.h"
+#include "resources/os/logs/rotate.h"
 
 enum {
     OWN_LOG_BYTES = 4 << 20,

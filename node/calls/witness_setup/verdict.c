@@ -7,7 +7,7 @@
 #include "groupmgr/sets.h"
 #include "node/quorum/membership/disk_witness.h"
 #include "node/status/views/pair.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 
 enum { LEASE_STEP_MS = 500 };
 

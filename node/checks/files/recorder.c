@@ -14,7 +14,7 @@
 #include "node/checks/files/recorder_link.h"
 #include "node/checks/standby_check.h"
 #include "node/services/executor/executor.h"
-#include "resources/recorder/protocol.h"
+#include "resources/inspect/recorder/protocol.h"
 #include "resources/schema/types.h"
 
 #define GAP_STARTED_EARLIER "it was started before Holdfast could watch"
@@ -23,7 +23,7 @@
 
 /* A resource that runs here: a service, or a file system that must not be watched. */
 struct recorded {
-    uint64_t id, start, run, online_ms; /* As in resources/recorder/protocol.h. */
+    uint64_t id, start, run, online_ms; /* As in resources/inspect/recorder/protocol.h. */
     uint64_t started_ms;
     enum service_kind kind;
     long guardian;

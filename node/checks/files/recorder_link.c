@@ -12,9 +12,9 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "net/loop_timer.h"
+#include "resources/inspect/recorder/protocol.h"
+#include "resources/inspect/recorder/sources.h"
 #include "resources/os/subprocess.h"
-#include "resources/recorder/protocol.h"
-#include "resources/recorder/sources.h"
 
 enum {
     SPAWN_DELAY_MS = 100,

@@ -15,7 +15,7 @@
 #include "net/message.h"
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"
-#include "resources/handler/driver_program.h"
+#include "resources/driver/handler/driver_program.h"
 #include "resources/os/foreign_text.h"
 #include "resources/os/subprocess.h"
 

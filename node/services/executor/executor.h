@@ -18,7 +18,7 @@
 
 #include "groupmgr/groupmgr.h"
 #include "node/services/executor/control_dedup.h"
-#include "resources/link/monitor.h"
+#include "resources/monitor/link/monitor.h"
 
 struct executor;
 struct relay;

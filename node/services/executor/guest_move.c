@@ -4,8 +4,8 @@
 #include "groupmgr/held_guest.h"
 #include "groupmgr/move_check.h"
 #include "node/services/executor/stop_timeouts.h"
+#include "resources/schema/given_vm.h"
 #include "resources/schema/types.h"
-#include "resources/types/vm/given.h"
 
 /* The driver chooses alike, in stop_prefers_migration(). */
 static bool properties_keep_memory(const struct type *t, const struct resource *r)

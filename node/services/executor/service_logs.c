@@ -13,13 +13,13 @@
 #include "node/host/config/config.h"
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "resources/logs/owner.h"
-#include "resources/logs/rename.h"
-#include "resources/logs/rotate.h"
+#include "resources/os/logs/owner.h"
+#include "resources/os/logs/rename.h"
+#include "resources/os/logs/rotate.h"
 
 enum { SCAN_MS = 10000, BARRIER_MS = 5000 };
 
-/* A log file (resources/logs/name.h) and the resource that writes to it. */
+/* A log file (resources/os/logs/name.h) and the resource that writes to it. */
 struct service_log {
     char *file;
     char service[NAME_BYTES_MAX + 1];

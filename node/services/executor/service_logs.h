@@ -1,8 +1,8 @@
 /* Manages the service logs on this node: limits their size, and removes each with its resource.
  *
  * Every ten seconds a thread of the pool checks the logs. A log that has become too large is
- * rotated (resources/logs/rotate.h). A log whose resource is missing, or was deleted and created
- * again under its name (resources/logs/owner.h), may have to be removed.
+ * rotated (resources/os/logs/rotate.h). A log whose resource is missing, or was deleted and created
+ * again under its name (resources/os/logs/owner.h), may have to be removed.
  *
  * Invariant: no log of a resource that exists is removed. This replica may be old, above
  * all after a start, so a barrier comes first (relay_read()). After the barrier the replica has all

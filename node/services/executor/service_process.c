@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/os/process.h"
 #include "node/services/executor/executor_private.h"
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 
 enum { GENERATIONS_MAX = 256 };
 

@@ -13,7 +13,7 @@
 #include "base/digest.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "resources/handler/driver_program.h"
+#include "resources/driver/handler/driver_program.h"
 #include "resources/schema/types.h"
 
 enum {

@@ -16,8 +16,8 @@
 #include "groupmgr/state/indexes.h"
 #include "node/services/executor/stop_timeouts.h"
 #include "node/status/warnings/startable.h"
+#include "resources/schema/given_systemd.h"
 #include "resources/schema/types.h"
-#include "resources/types/systemd/given.h"
 
 /* Get the disk, IP, VM or systemd unit that property `p` (may be NULL) names for exclusive use. */
 static struct claim get_exclusive_object_from_property(const char *type, const struct property *p)

@@ -9,8 +9,8 @@
 #include "node/services/executor/stop_timeouts.h"
 #include "node/services/types/type_names.h"
 #include "resources/monitor/self_fencing.h"
+#include "resources/schema/given_ocf_agents.h"
 #include "resources/schema/types.h"
-#include "resources/types/ocf/given_agents.h"
 
 static const struct property *find_property(const struct property *list, unsigned count,
                                             const char *name)

@@ -13,9 +13,9 @@
 
 #include "base/array.h"
 #include "base/file.h"
-#include "resources/holds/address.h"
+#include "resources/guardian/cleanup/address.h"
 #include "resources/os/netlink.h"
-#include "resources/types/address/given.h"
+#include "resources/schema/given_address.h"
 
 enum { DUMP_TRIES = 100 };
 enum { ROUTE_METRIC = 4096 }; /* High, so that the kernel's and network managers' routes win. */

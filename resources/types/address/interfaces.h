@@ -6,7 +6,7 @@
 #include <net/ethernet.h>
 
 #include "base/value.h"
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 
 struct interface {
     bool up, carrier;

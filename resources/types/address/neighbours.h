@@ -12,7 +12,7 @@
 #include <net/ethernet.h>
 
 #include "base/value.h"
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 
 struct neighbours {
     int fd;                  /* A packet socket; close() on it takes about 10 ms. */

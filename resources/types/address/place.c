@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/types/address/given.h"
+#include "resources/schema/given_address.h"
 
 #define misconfigured(...) \
     driver_set_answer(DRIVER_NOWHERE, ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR, __VA_ARGS__)

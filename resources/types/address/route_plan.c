@@ -4,7 +4,7 @@
 #include <sys/socket.h>
 
 #include "base/memory.h"
-#include "resources/holds/address.h"
+#include "resources/guardian/cleanup/address.h"
 
 enum { LOOPBACK_INDEX = 1 };
 

@@ -4,8 +4,8 @@
 #ifndef HOLDFAST_RESOURCES_TYPES_ADDRESS_ROUTE_PLAN_H
 #define HOLDFAST_RESOURCES_TYPES_ADDRESS_ROUTE_PLAN_H
 
-#include "resources/holds/route.h"
-#include "resources/types/address/given_routes.h"
+#include "resources/guardian/cleanup/route.h"
+#include "resources/schema/given_address_routes.h"
 #include "resources/types/address/interfaces.h"
 
 struct route_facts {

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/holds/process.h"
+#include "resources/guardian/cleanup/process.h"
 #include "resources/os/cgroup.h"
 #include "resources/types/container/engine.h"
 

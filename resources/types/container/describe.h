@@ -1,4 +1,4 @@
-/* Describes a container that somebody else has made, for resources/discovery/. */
+/* Describes a container that somebody else has made, for resources/inspect/discovery/. */
 #ifndef HOLDFAST_RESOURCES_CONTAINER_DESCRIBE_H
 #define HOLDFAST_RESOURCES_CONTAINER_DESCRIBE_H
 

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/os/pidfd.h"
 #include "resources/driver/secrets.h"
-#include "resources/holds/process.h"
+#include "resources/guardian/cleanup/process.h"
 #include "resources/types/container/container_holds.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/output.h"

@@ -10,8 +10,8 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/os/spawn.h"
+#include "resources/guardian/cleanup/process.h"
 #include "resources/guardian/guardian.h"
-#include "resources/holds/process.h"
 #include "resources/types/container/engine.h"
 
 enum { FRAME_HEAD_BYTES = 8, RECONNECT_MS = 1000, FINISH_STEP_MS = 5 };

@@ -6,8 +6,8 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "resources/driver/secrets.h"
+#include "resources/schema/given_container.h"
 #include "resources/types/container/engine.h"
-#include "resources/types/container/given.h"
 
 #define LABEL_RESOURCE "holdfast.resource"
 #define LABEL_DIR "holdfast.folder"

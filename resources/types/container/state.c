@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/holds/process.h"
+#include "resources/guardian/cleanup/process.h"
 #include "resources/schema/quote.h"
 #include "resources/types/container/engine.h"
 #include "resources/types/container/output.h"

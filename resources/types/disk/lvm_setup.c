@@ -5,9 +5,9 @@
 #include "base/error.h"
 #include "base/file.h"
 #include "base/format/shell_quote.h"
-#include "resources/disk/block.h"
+#include "resources/driver/disk_fencing/lvm.h"
 #include "resources/driver/standby_question.h"
-#include "resources/guard/lvm.h"
+#include "resources/os/reservations/block.h"
 
 enum { PV_NAME, PV_GROUP, PV_SIZE, DEVICE_SIZE };
 

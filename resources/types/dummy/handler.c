@@ -13,7 +13,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "resources/logs/name.h"
+#include "resources/os/logs/name.h"
 
 /* Interval of checkpoints: short enough for any sensible PendingTimeout, long enough for
  * tests that count them. */

@@ -7,7 +7,7 @@
 #ifndef HOLDFAST_RESOURCES_DUMMY_HANDLER_H
 #define HOLDFAST_RESOURCES_DUMMY_HANDLER_H
 
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
 
 extern const struct handler_ops dummy_handler;
 

@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/holds/mount.h"
+#include "resources/guardian/cleanup/mount.h"
 #include "resources/schema/filesystem_kinds.h"
 
 enum { BLOCK_BYTES = 4096 };

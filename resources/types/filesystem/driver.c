@@ -1,4 +1,4 @@
-/* The driver of "File System". resources/holds/mount.h describes its cleanup record ("hold").
+/* The driver of "File System". resources/guardian/cleanup/mount.h describes its cleanup record ("hold").
  *
  * Invariant: the hold exists from before fsck until the guardian drops it; offline() does not drop
  * it. A mount(2) of a killed driver may still be under way, and may succeed after the next driver
@@ -19,16 +19,16 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/disk/block.h"
 #include "resources/driver/claim.h"
+#include "resources/driver/disk_fencing/duplicate_labels.h"
+#include "resources/driver/disk_fencing/holder_check.h"
+#include "resources/driver/disk_fencing/refresh.h"
+#include "resources/driver/disk_fencing/unreserve.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/system_paths.h"
-#include "resources/guard/duplicate_labels.h"
-#include "resources/guard/holder_check.h"
-#include "resources/guard/refresh.h"
-#include "resources/guard/unreserve.h"
-#include "resources/holds/mount.h"
+#include "resources/guardian/cleanup/mount.h"
 #include "resources/os/privileges.h"
+#include "resources/os/reservations/block.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/checks.h"
 #include "resources/types/filesystem/directory.h"

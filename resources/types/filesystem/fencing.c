@@ -5,10 +5,10 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "resources/disk/block.h"
-#include "resources/guard/device_use.h"
-#include "resources/guard/duplicate_labels.h"
-#include "resources/guard/guard.h"
+#include "resources/driver/disk_fencing/device_use.h"
+#include "resources/driver/disk_fencing/duplicate_labels.h"
+#include "resources/driver/disk_fencing/guard.h"
+#include "resources/os/reservations/block.h"
 #include "resources/schema/filesystem_kinds.h"
 
 bool fencing_forbids_writes(struct driver *d)

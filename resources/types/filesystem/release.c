@@ -4,7 +4,7 @@
 #include <signal.h>
 
 #include "base/error.h"
-#include "resources/holds/mount.h"
+#include "resources/guardian/cleanup/mount.h"
 #include "resources/types/filesystem/mounting.h"
 
 enum { RELEASE_WAIT_MS = 10000 }; /* Time for killed processes to exit and release the mount. */

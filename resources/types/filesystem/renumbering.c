@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "resources/holds/mount.h"
+#include "resources/guardian/cleanup/mount.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/types/filesystem/source.h"
 

@@ -13,10 +13,10 @@
 
 #include "base/error.h"
 #include "base/file.h"
+#include "resources/driver/disk_fencing/device_use.h"
 #include "resources/driver/system_paths.h"
-#include "resources/guard/device_use.h"
 #include "resources/schema/filesystem_kinds.h"
-#include "resources/types/filesystem/given.h"
+#include "resources/schema/given_filesystem.h"
 
 enum { ATTACH_TRIES = 20 };
 

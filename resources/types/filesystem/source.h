@@ -3,7 +3,7 @@
 #define HOLDFAST_RESOURCES_FILESYSTEM_SOURCE_H
 
 #include "resources/driver/driver.h"
-#include "resources/holds/mount_table.h"
+#include "resources/guardian/cleanup/mount_table.h"
 
 /* The strings are valid until the current driver call returns. */
 struct source {

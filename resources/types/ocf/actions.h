@@ -4,7 +4,7 @@
 #define HOLDFAST_RESOURCES_OCF_ACTIONS_H
 
 #include "resources/driver/driver.h"
-#include "resources/types/ocf/given.h"
+#include "resources/schema/given_ocf.h"
 #include "resources/types/ocf/metadata.h"
 
 /* The exit statuses of OCF 1.1. */

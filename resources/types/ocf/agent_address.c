@@ -5,7 +5,7 @@
 #include <net/if.h>
 #include <string.h>
 
-#include "resources/holds/address.h"
+#include "resources/guardian/cleanup/address.h"
 
 static const uint8_t *ip_bytes(const struct sockaddr *address)
 {

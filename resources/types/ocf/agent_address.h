@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_OCF_AGENT_ADDRESS_H
 #define HOLDFAST_RESOURCES_OCF_AGENT_ADDRESS_H
 
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/types/ocf/actions.h"
 
 /* Find the address of an IPaddr2 on its `nic`. Without a `nic`, skip the loopback interface: with

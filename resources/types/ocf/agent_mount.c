@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "resources/driver/system_paths.h"
-#include "resources/holds/mount.h"
+#include "resources/guardian/cleanup/mount.h"
 #include "resources/schema/describe.h"
 #include "resources/schema/filesystem_kinds.h"
 

@@ -1,4 +1,4 @@
-/* The cleanup record (hold, resources/holds/mount.h) for what the agent Filesystem has mounted; a
+/* The cleanup record (hold, resources/guardian/cleanup/mount.h) for what the agent Filesystem has mounted; a
  * part of last_resort.h.
  *
  * Invariant: no hold is taken on a directory that the machine or Holdfast needs. A hold names a

@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "net/message.h"
 #include "resources/driver/daemon_call.h"
-#include "resources/holds/holds.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tool_call.h"
 

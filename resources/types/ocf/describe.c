@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
-#include "resources/types/ocf/given_agents.h"
+#include "resources/schema/given_ocf_agents.h"
 #include "resources/types/ocf/metadata.h"
 
 static uint32_t longer_timeout(const struct metadata *m, enum action one, enum action other)

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/guardian/orphans.h"
-#include "resources/holds/holds.h"
 
 const char *make_run_dir(const char *name, struct arena *a)
 {

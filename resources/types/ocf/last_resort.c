@@ -2,8 +2,8 @@
 
 #include "base/text.h"
 #include "resources/driver/qemu.h"
-#include "resources/holds/address.h"
-#include "resources/holds/mount.h"
+#include "resources/guardian/cleanup/address.h"
+#include "resources/guardian/cleanup/mount.h"
 #include "resources/types/ocf/agent_address.h"
 #include "resources/types/ocf/agent_mount.h"
 #include "resources/types/ocf/files.h"

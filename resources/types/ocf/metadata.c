@@ -9,7 +9,7 @@
 #include "base/format/xml_metadata.h"
 #include "base/text.h"
 #include "resources/schema/describe.h"
-#include "resources/types/ocf/given_agents.h"
+#include "resources/schema/given_ocf_agents.h"
 
 enum { DESCRIPTION_BYTES_MAX = 200, DEFAULT_BYTES_MAX = 1024 };
 

@@ -11,11 +11,11 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "resources/driver/handler/service_variables.h"
 #include "resources/driver/program.h"
 #include "resources/driver/standby_config_test.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
-#include "resources/handler/service_variables.h"
 #include "resources/types/ocf/agent.h"
 #include "resources/types/ocf/agent_address.h"
 

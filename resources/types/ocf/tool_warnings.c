@@ -6,8 +6,8 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "resources/schema/describe.h"
+#include "resources/schema/given_ocf_agents.h"
 #include "resources/types/ocf/files.h"
-#include "resources/types/ocf/given_agents.h"
 #include "resources/types/ocf/tool_call.h"
 
 #define REFUSAL "refusal"

@@ -36,7 +36,7 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 
-#include "resources/types/postgresql/given.h"
+#include "resources/schema/given_postgresql.h"
 #include "resources/types/postgresql/state.h"
 
 /* ----------------------------------------------------------------- standbys */

@@ -6,7 +6,7 @@
 #ifndef HOLDFAST_RESOURCES_PROCESS_HANDLER_H
 #define HOLDFAST_RESOURCES_PROCESS_HANDLER_H
 
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
 
 extern const struct handler_ops process_handler;
 

@@ -5,9 +5,9 @@
 #include "base/text.h"
 #include "net/message.h"
 #include "resources/driver/stop_after_boot.h"
+#include "resources/guardian/cleanup/start_note.h"
 #include "resources/guardian/orphans.h"
 #include "resources/guardian/stale_stop.h"
-#include "resources/holds/start_note.h"
 
 /* A monitor that starts after a crash kills the processes that have ORPHANS_VARIABLE. */
 static void write_texts(struct sink *s, const char *key, const char *const *texts)

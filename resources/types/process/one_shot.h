@@ -1,8 +1,8 @@
-/* The start note (resources/holds/start_note.h) of a one-shot process that has a StopCommand. */
+/* The start note (resources/guardian/cleanup/start_note.h) of a one-shot process that has a StopCommand. */
 #ifndef HOLDFAST_RESOURCES_PROCESS_ONE_SHOT_H
 #define HOLDFAST_RESOURCES_PROCESS_ONE_SHOT_H
 
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/handler.h"
 
 /* Add the note to `plan`, whose other members are set, if the resource needs one. The guardian
  * writes and removes it. */

@@ -1,8 +1,8 @@
 /* Turns the properties of a process resource into the settings for its guardian process. */
-#include "resources/handler/service_variables.h"
+#include "resources/driver/handler/service_variables.h"
 #include "resources/os/secret_files.h"
+#include "resources/schema/given_process.h"
 #include "resources/schema/rlimits.h"
-#include "resources/types/process/given.h"
 #include "resources/types/process/one_shot.h"
 #include "resources/types/process/private.h"
 

@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
 #define HOLDFAST_RESOURCES_PROCESS_PRIVATE_H
 
-#include "resources/handler/control_command.h"
-#include "resources/handler/handler.h"
+#include "resources/driver/handler/control_command.h"
+#include "resources/driver/handler/handler.h"
 
 enum process_state {
     PROCESS_IDLE,

@@ -11,12 +11,12 @@
 #include "base/file.h"
 #include "resources/driver/claim.h"
 #include "resources/driver/driver.h"
+#include "resources/driver/handler/service_variables.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_config_test.h"
 #include "resources/driver/standby_question.h"
 #include "resources/driver/standby_service.h"
-#include "resources/handler/service_variables.h"
 #include "resources/schema/quote.h"
 
 static const char *const *script_environment(struct driver *d, const char *verb, uint32_t time_ms)

@@ -11,8 +11,8 @@
 #include "net/message.h"
 #include "resources/driver/claim.h"
 #include "resources/driver/stop_after_boot.h"
+#include "resources/guardian/cleanup/start_note.h"
 #include "resources/guardian/stale_stop.h"
-#include "resources/holds/start_note.h"
 
 #define UNIT_PATH "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 

@@ -4,7 +4,7 @@
 
 #include "net/message.h"
 #include "resources/driver/daemon_call.h"
-#include "resources/types/systemd/given.h"
+#include "resources/schema/given_systemd.h"
 
 enum { ANSWER_MS = 3000, PAGE_ITEMS = 200 };
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/os/tree.h"
-#include "resources/holds/process.h"
+#include "resources/guardian/cleanup/process.h"
 #include "resources/os/cgroup.h"
 #include "resources/types/systemd/unit_cgroup.h"
 

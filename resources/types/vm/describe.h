@@ -1,4 +1,4 @@
-/* Describes a guest that the cluster does not manage yet, for resources/discovery/. */
+/* Describes a guest that the cluster does not manage yet, for resources/inspect/discovery/. */
 #ifndef HOLDFAST_RESOURCES_VM_DESCRIBE_H
 #define HOLDFAST_RESOURCES_VM_DESCRIBE_H
 

@@ -1,11 +1,11 @@
 /* The driver of "Virtual Machine", and how it monitors a guest that is online. The guest is alive
  * while its process is: a libvirtd that hangs or restarts is no failure. See guest.h. */
 #include "base/error.h"
+#include "resources/schema/given_vm.h"
 #include "resources/types/vm/absence.h"
 #include "resources/types/vm/checks/summary.h"
 #include "resources/types/vm/freezing.h"
 #include "resources/types/vm/gate/gate.h"
-#include "resources/types/vm/given.h"
 #include "resources/types/vm/guest.h"
 #include "resources/types/vm/held/tasks.h"
 #include "resources/types/vm/jobs.h"

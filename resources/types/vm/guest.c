@@ -12,8 +12,8 @@
 #include "base/format/xml.h"
 #include "base/memory.h"
 #include "resources/driver/claim.h"
+#include "resources/schema/given_vm.h"
 #include "resources/types/vm/file.h"
-#include "resources/types/vm/given.h"
 #include "resources/types/vm/watch.h"
 
 #define UNDO_PREFIX ": the start of guest " /* Precedes the guest's name in the cleanup record. */

@@ -13,10 +13,10 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "resources/schema/given_vm.h"
 #include "resources/schema/quote.h"
 #include "resources/types/vm/disk_stamps.h"
 #include "resources/types/vm/gate/gate.h"
-#include "resources/types/vm/given.h"
 #include "resources/types/vm/held/handover.h"
 #include "resources/types/vm/launch.h"
 #include "resources/types/vm/migration/route.h"

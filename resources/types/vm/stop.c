@@ -11,10 +11,10 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "resources/schema/given_vm.h"
 #include "resources/schema/quote.h"
 #include "resources/types/vm/absence.h"
 #include "resources/types/vm/disk_stamps.h"
-#include "resources/types/vm/given.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/resumption.h"

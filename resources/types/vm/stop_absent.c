@@ -2,8 +2,8 @@
 #include <poll.h>
 
 #include "base/error.h"
+#include "resources/schema/given_vm.h"
 #include "resources/types/vm/absence.h"
-#include "resources/types/vm/given.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/stop.h"
 #include "resources/types/vm/whereabouts.h"

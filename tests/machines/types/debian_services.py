@@ -26,7 +26,7 @@ class Service:
 MARIADB = "mariadb -h $IP -u shop -psecret shop -e"
 PSQL = "psql -h $IP -U postgres -Atc"
 
-# resources/discovery/known_programs.json has entries for these.
+# resources/inspect/discovery/known_programs.json has entries for these.
 KNOWN = [
     Service(
         "redis-server", "redis-server",

@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 #include <stdlib.h>
 
-#include "resources/disk/block.h"
-#include "resources/guard/device_use.h"
+#include "resources/driver/disk_fencing/device_use.h"
+#include "resources/os/reservations/block.h"
 
 static char top[] = "/tmp/holdfast-sysfs-XXXXXX";
 static struct arena a;

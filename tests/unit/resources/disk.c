@@ -2,9 +2,9 @@
 #include <criterion/criterion.h>
 #include <string.h>
 
-#include "resources/disk/replies.h"
-#include "resources/disk/reservation.h"
-#include "resources/disk/transport.h"
+#include "resources/os/reservations/replies.h"
+#include "resources/os/reservations/reservation.h"
+#include "resources/os/reservations/transport.h"
 
 /* A disk that obeys, but can neither persist nor abort. */
 struct plain {

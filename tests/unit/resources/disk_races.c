@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "resources/disk/reservation.h"
-#include "resources/disk/transport.h"
+#include "resources/os/reservations/reservation.h"
+#include "resources/os/reservations/transport.h"
 
 /* Node N has the ports 2N and 2N + 1, and the key N + 2. Node 0 has the disk mounted at first. */
 enum { NODES = 4, PORTS = 2 * NODES, ANSWERS_MAX = 80, SEEN_MAX = 1 << 18 };

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "resources/holds/process.h"
+#include "resources/guardian/cleanup/process.h"
 #include "resources/os/cgroup.h"
 
 TestSuite(holds, .timeout = 60);

@@ -1,4 +1,4 @@
-#include "resources/logs/read.h"
+#include "resources/os/logs/read.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -8,8 +8,8 @@
 
 #include "base/memory.h"
 #include "base/value.h"
-#include "resources/logs/owner.h"
-#include "resources/logs/rotate.h"
+#include "resources/os/logs/owner.h"
+#include "resources/os/logs/rotate.h"
 
 struct place {
     char folder[40];

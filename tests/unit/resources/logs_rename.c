@@ -1,4 +1,4 @@
-#include "resources/logs/rename.h"
+#include "resources/os/logs/rename.h"
 
 #include <criterion/criterion.h>
 #include <stdio.h>
@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "resources/logs/owner.h"
-#include "resources/logs/read.h"
-#include "resources/logs/rotate.h"
+#include "resources/os/logs/owner.h"
+#include "resources/os/logs/read.h"
+#include "resources/os/logs/rotate.h"
 
 static char dir[] = "/tmp/holdfast-logs-XXXXXX";
 static struct arena a;

@@ -12,8 +12,8 @@
 #include "base/os/spawn.h"
 #include "resources/driver/driver.h"
 #include "resources/driver/program.h"
+#include "resources/guardian/cleanup/holds.h"
 #include "resources/guardian/guardian.h"
-#include "resources/holds/holds.h"
 #include "tests/unit/resources/world.h"
 
 /* A node in virtual time, on which the resource's clock counts a tenth of the real time. */

@@ -2,8 +2,8 @@
 #include <criterion/criterion.h>
 
 #include "base/array.h"
-#include "resources/holds/mount_table.h"
-#include "resources/recorder/sources.h"
+#include "resources/guardian/cleanup/mount_table.h"
+#include "resources/inspect/recorder/sources.h"
 
 Test(recorder_sources, only_the_zfs_pool_of_the_root_is_local)
 {

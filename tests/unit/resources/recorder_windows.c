@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 
 #include "base/memory.h"
-#include "resources/recorder/private.h"
+#include "resources/inspect/recorder/private.h"
 
 static struct recording recording;
 

@@ -6,9 +6,9 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "resources/handler/handler.h"
-#include "resources/logs/name.h"
-#include "resources/logs/owner.h"
+#include "resources/driver/handler/handler.h"
+#include "resources/os/logs/name.h"
+#include "resources/os/logs/owner.h"
 #include "resources/schema/types.h"
 
 static struct value str(const char *s)

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "resources/link/monitor.h"
+#include "resources/monitor/link/monitor.h"
 
 enum { WORLD_RESOURCES_MAX = 512, WORLD_HISTORY_MAX = 256 };
 

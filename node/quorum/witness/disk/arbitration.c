@@ -6,7 +6,7 @@
 #include <uv.h>
 
 #include "base/clock.h"
-#include "resources/disk/reservation.h"
+#include "resources/os/reservations/reservation.h"
 
 enum { DRAIN_MS = 250 }; /* Wait for the old holder's writes, if the disk cannot abort them. */
 enum {

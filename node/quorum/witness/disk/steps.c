@@ -19,8 +19,8 @@
 #include "node/host/small_file.h"
 #include "node/quorum/witness/disk/arbitration.h"
 #include "node/quorum/witness/disk/voter.h"
-#include "resources/disk/block.h"
-#include "resources/disk/reservation.h"
+#include "resources/os/reservations/block.h"
+#include "resources/os/reservations/reservation.h"
 
 enum { INPUT_BYTES_MAX = 64 << 20, DIAL_MS = 5000, LISTEN_S = 30, UNMOUNT_MS = 5000 };
 

@@ -15,8 +15,8 @@
 #include "base/file.h"
 #include "base/log/log.h"
 #include "base/os/spawn.h"
-#include "resources/disk/block.h"
-#include "resources/disk/rescan.h"
+#include "resources/os/reservations/block.h"
+#include "resources/os/reservations/rescan.h"
 
 enum { BLOCK_BYTES = 4096, CHUNK_BYTES = 64 << 10, MIB = 1 << 20 };
 

@@ -8,7 +8,7 @@
 #define HOLDFAST_NODE_QUORUM_WITNESS_DISK_VOLUME_H
 
 #include "api/witness.h"
-#include "resources/disk/disk.h"
+#include "resources/os/reservations/disk.h"
 
 enum { VOLUME_WHY_BYTES = 350, VOLUME_MIB_MIN = 128 };
 

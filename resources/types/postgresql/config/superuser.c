@@ -6,7 +6,7 @@
 #include <inttypes.h>
 
 #include "base/file.h"
-#include "resources/types/postgresql/given.h"
+#include "resources/schema/given_postgresql.h"
 
 enum {
     CATALOG_BYTES_MAX = 64 << 20,

@@ -12,11 +12,11 @@
 #include "base/text.h"
 #include "resources/driver/standby_question.h"
 #include "resources/os/foreign_text.h"
+#include "resources/schema/given_vm.h"
 #include "resources/types/vm/checks/digests.h"
 #include "resources/types/vm/checks/dry_run.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/file.h"
-#include "resources/types/vm/given.h"
 #include "resources/types/vm/guest.h"
 
 enum { UUID_DIGITS = 32, FILE_VERSION = 1, SETTLE_S = GUEST_SUMMARY_INTERVAL_MS / 1000 + 5 };

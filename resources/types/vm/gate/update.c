@@ -9,10 +9,10 @@
 #include "base/digest.h"
 #include "base/format/xml.h"
 #include "resources/driver/standby_question.h"
+#include "resources/schema/given_vm.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/gate/hook.h"
 #include "resources/types/vm/gate/list.h"
-#include "resources/types/vm/given.h"
 #include "resources/types/vm/guest.h"
 
 struct update {

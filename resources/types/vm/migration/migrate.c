@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "resources/guard/disk_claim.h"
+#include "resources/driver/disk_fencing/disk_claim.h"
 #include "resources/schema/quote.h"
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/jobs.h"

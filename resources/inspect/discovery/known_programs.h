@@ -1,0 +1,31 @@
+/* Facts about particular programs and protocols. They are all in known_programs.json, which is
+ * built into the program. Its fields are these:
+ *
+ *   programs       [{names, checks, data, listen, advice}]
+ *     names          an entry applies if a process of the service runs a file of such a name
+ *     data           directories to which the program writes only now and then
+ *     listen         the setting that makes it listen on other addresses
+ *     advice         a sentence for its administrator
+ *   protocols      the checks to try on any service, after those of its programs
+ *   engine_stores  directories of container engines, which are never a service's data as a whole
+ *
+ * A check has these:
+ *
+ *   command, http  a shell command with {host} and {port}, or the path of a URL. A command must
+ *                  use {port}, so that another server of the same program cannot pass it
+ *   asks           completes "The health check ..."
+ *   ports, udp     it is only for these ports; it is also for those of UDP
+ *   trial_ms       how long to wait for it while the service is discovered
+ *   weak           it shows little, and a better one should be written
+ *   better         checks to try if this one has passed; the first that passes replaces it */
+#ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_KNOWN_PROGRAMS_H
+#define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_KNOWN_PROGRAMS_H
+
+#include "resources/inspect/discovery/subject.h"
+
+/* Get one of the three lists, in the arena. */
+const struct value *known_list(const char *name, struct arena *a);
+/* Get the first entry of `programs` that applies to the service; NULL if none does. */
+const struct value *known_program_of(const struct subject *s);
+
+#endif

@@ -1,0 +1,230 @@
+#include "resources/inspect/discovery/processes.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/os/process.h"
+#include "resources/inspect/files/places.h"
+#include "resources/inspect/recorder/file_events.h"
+#include "resources/inspect/recorder/open_files.h"
+
+enum { PROCESSES_MAX = 128, OTHER_PROCESSES_MAX = 8192, ARGUMENTS_BYTES = 16384 };
+
+struct observation {
+    struct subject *s;
+    void (*on_path)(struct subject *s, const struct process_path *p);
+    struct mount_table node, process;
+};
+
+static const char *proc_file(struct subject *s, pid_t pid, const char *name)
+{
+    return arena_printf(s->a, "/proc/%d/%s", (int)pid, name);
+}
+
+/* ---------------------------------------------------------- mount namespaces */
+
+static const struct mount_entry *find_mount(const struct mount_table *t, const char *path)
+{
+    const struct mount_entry *found = NULL;
+
+    for (const struct mount_entry *m = t->entries; m < t->entries + t->count; m++)
+        if (path_is_within(path, m->point) &&
+            (found == NULL || strlen(m->point) >= strlen(found->point)))
+            found = m;
+    return found;
+}
+
+/* Replace the directory `from` at the beginning of `path` by `to`. */
+static const char *rebase(const char *path, const char *from, const char *to, struct arena *a)
+{
+    const char *rest = strcmp(path, from) == 0 ? "" : path + (from[1] != '\0' ? strlen(from) : 0);
+
+    return arena_printf(a, "%s%s", to[1] != '\0' || rest[0] == '\0' ? to : "", rest);
+}
+
+/* Get where this node sees the directory that the process has mounted as `m`; NULL if nowhere. */
+static const char *find_on_node(const struct observation *o, const struct mount_entry *m)
+{
+    const char *found = NULL;
+
+    for (const struct mount_entry *n = o->node.entries; n < o->node.entries + o->node.count; n++) {
+        if (n->device != m->device || !path_is_within(m->root, n->root))
+            continue;
+        const char *path = rebase(m->root, n->root, n->point, o->s->a);
+
+        if (found == NULL || strcmp(path, m->point) == 0)
+            found = path;
+    }
+    return found;
+}
+
+static bool has_own_root(const struct observation *o)
+{
+    const struct mount_entry *own = find_mount(&o->process, "/"), *node = find_mount(&o->node, "/");
+
+    return own != NULL && node != NULL &&
+           (own->device != node->device || strcmp(own->root, node->root) != 0);
+}
+
+static void translate_path(const char *path, unsigned use, void *data)
+{
+    const struct observation *o = data;
+    struct process_path p = {.own = arena_strdup(o->s->a, path), .use = use};
+    const struct mount_entry *m = find_mount(&o->process, path);
+    const char *source = m != NULL ? find_on_node(o, m) : NULL;
+
+    if (o->on_path == NULL)
+        return;
+    if (m == NULL) { /* A process in a chroot has no entry for its root. */
+        p.path = p.own;
+    } else if (m->point[1] != '\0' || !has_own_root(o)) {
+        if (source == NULL)
+            return;
+        p.path = rebase(path, m->point, source, o->s->a);
+        p.volume = strcmp(source, m->point) != 0 || has_own_root(o) ? source : NULL;
+    }
+    o->on_path(o->s, &p);
+}
+
+/* ----------------------------------------------------------------- a process */
+
+static void note_start_time(struct subject *s, pid_t pid)
+{
+    struct process_stat stat;
+
+    if (!process_stat(pid, &stat))
+        return;
+    uint64_t started_ms = clock_wall_ms() - clock_boot_ms() +
+                          stat.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
+
+    if (s->started_ms == 0 || started_ms < s->started_ms)
+        s->started_ms = started_ms;
+}
+
+/* The real ids, because the effective ones of a server may change with each request. */
+static void note_account(struct subject *s, pid_t pid)
+{
+    char uid[128], gid[128];
+    const char *status = proc_file(s, pid, "status");
+
+    if (file_find_line(status, "Uid:", uid, sizeof uid) &&
+        file_find_line(status, "Gid:", gid, sizeof gid))
+        subject_add_account(s, (uid_t)strtoul(uid, NULL, 10), (gid_t)strtoul(gid, NULL, 10));
+}
+
+static void note_mentions(struct subject *s, pid_t pid, const char *file)
+{
+    char *text = arena_alloc(s->a, ARGUMENTS_BYTES);
+    ssize_t len = file_read_prefix(proc_file(s, pid, file), text, ARGUMENTS_BYTES);
+
+    for (ssize_t i = 0; i < len; i++)
+        if (text[i] == '\0')
+            text[i] = ' ';
+    mentions_add(&s->mentions, TEXT_COMMAND, "", text, false);
+}
+
+static void observe_process(struct observation *o, pid_t pid, struct open_files_visit *visit)
+{
+    struct subject *s = o->s;
+    char program[PATH_MAX];
+    bool is_deleted;
+
+    if (!read_file_link(AT_FDCWD, proc_file(s, pid, "exe"), program, &is_deleted))
+        return;
+    bool is_new = !text_set_has(&s->programs, path_name(program));
+
+    text_set_add(&s->programs, arena_strdup(s->a, path_name(program)));
+    note_start_time(s, pid);
+    o->process = (struct mount_table){0};
+    if (!file_is_same(proc_file(s, pid, "ns/mnt"), "/proc/self/ns/mnt"))
+        mount_table_read(AT_FDCWD, proc_file(s, pid, "mountinfo"), s->a, &o->process);
+    open_files_visit(pid, visit);
+    if (has_own_root(o)) {
+        s->is_one_of_many = true;
+        for (size_t i = 0; i < o->process.count; i++)
+            if (!o->process.entries[i].read_only && o->process.entries[i].point[1] != '\0')
+                translate_path(o->process.entries[i].point, RECORD_WRITE, o);
+        return;
+    }
+    note_account(s, pid);
+    if (is_new) {
+        note_mentions(s, pid, "cmdline");
+        note_mentions(s, pid, "environ");
+    }
+}
+
+void processes_observe(struct subject *s,
+                       void (*on_path)(struct subject *s, const struct process_path *p))
+{
+    struct observation o = {.s = s, .on_path = on_path};
+    struct open_files_visit visit = {
+        .sees_written_mappings = true, .on_path = translate_path, .data = &o};
+    const pid_t *pids = (const pid_t *)(void *)s->pids.data;
+    struct listeners listeners = {0};
+
+    mount_table_read(AT_FDCWD, "/proc/self/mountinfo", s->a, &o.node);
+    for (size_t i = 0; i < s->pids.len / sizeof *pids && i < PROCESSES_MAX; i++)
+        observe_process(&o, pids[i], &visit);
+    s->port_count += listeners_select(&listeners, &visit.sockets, s->ports + s->port_count,
+                                      RECORD_PORTS_MAX - s->port_count);
+    listeners_release(&listeners);
+    bytes_release(&visit.sockets);
+    if (s->is_running && s->programs.count == 0)
+        subject_gap(s, "No process of the service could be examined, so its ports and files may "
+                       "be incomplete.");
+}
+
+/* ------------------------------------------------------------ other processes */
+
+struct writer_search {
+    struct subject *s;
+    pid_t pid;
+    const char **writers;
+};
+
+static void note_other_writer(const char *path, unsigned use, void *data)
+{
+    const struct writer_search *w = data;
+    char name[32];
+
+    for (unsigned i = 0; use == RECORD_WRITE && i < w->s->data_count; i++)
+        if (w->writers[i] == NULL && path_is_within(path, w->s->data[i].path) &&
+            file_is_same(proc_file(w->s, w->pid, "root"), "/") &&
+            file_read_line(proc_file(w->s, w->pid, "comm"), name, sizeof name))
+            w->writers[i] = arena_printf(w->s->a, "%s (process %d)", name, (int)w->pid);
+}
+
+static bool belongs_to_service(const struct subject *s, pid_t pid)
+{
+    const pid_t *pids = (const pid_t *)(void *)s->pids.data;
+
+    for (size_t i = 0; i < s->pids.len / sizeof *pids; i++)
+        if (pids[i] == pid)
+            return true;
+    return false;
+}
+
+void processes_find_other_writers(struct subject *s, const char *ret[DISCOVERY_DIRECTORIES_MAX])
+{
+    struct writer_search w = {.s = s, .writers = ret};
+    struct open_files_visit visit = {.on_path = note_other_writer, .data = &w};
+    DIR *proc = opendir("/proc");
+    const struct dirent *entry;
+
+    memset(ret, 0, DISCOVERY_DIRECTORIES_MAX * sizeof *ret);
+    if (proc == NULL)
+        return;
+    for (unsigned i = 0; i < OTHER_PROCESSES_MAX && (entry = readdir(proc)) != NULL; i++) {
+        w.pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        if (w.pid > 1 && !belongs_to_service(s, w.pid))
+            open_files_visit(w.pid, &visit);
+    }
+    closedir(proc);
+    bytes_release(&visit.sockets);
+}

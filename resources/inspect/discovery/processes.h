@@ -1,0 +1,24 @@
+/* Looks at the processes of a service through /proc. */
+#ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROCESSES_H
+#define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROCESSES_H
+
+#include "resources/inspect/discovery/subject.h"
+
+/* A path that a process uses. The strings live in the subject's arena. */
+struct process_path {
+    const char *own;    /* As the process sees it. */
+    const char *path;   /* As this node sees it; NULL if it is in a container's own layer. */
+    const char *volume; /* The directory of this node that is mounted elsewhere for it, or NULL. */
+    unsigned use;       /* RECORD_WRITE or RECORD_WORKS_IN. */
+};
+
+/* Note the programs, accounts, start time, command lines and ports of `s->pids`. `on_path`, unless
+ * it is NULL, gets their working directories, and the files and volumes that they can write. */
+void processes_observe(struct subject *s,
+                       void (*on_path)(struct subject *s, const struct process_path *p));
+
+/* Set `ret[i]` to the name of a process outside the service that has a file in `s->data[i]` open
+ * for writing, or else to NULL. */
+void processes_find_other_writers(struct subject *s, const char *ret[DISCOVERY_DIRECTORIES_MAX]);
+
+#endif

@@ -1,0 +1,50 @@
+/* `holdfast-monitor discover` looks at a unit, container or guest that the cluster does not manage
+ * yet. It changes no file of the service, but it sends requests to the service's ports. Its input
+ * and its output are one MessagePack map each.
+ *
+ *   {service, dir, directories, storage, devices}
+ *     service      NAME, or TYPE:NAME
+ *     dir          DATA/observed, for the lock files of resources/inspect/files/path_lookup.h
+ *     directories  the data directories, in place of those that are found
+ *     storage      the device, NFS export or shared directory that is to hold the data
+ *     devices      the values of Device in the cluster's resources
+ *
+ *   -> {refusal}, or {type, name, running, properties, ports, check, data, accounts, storage,
+ *                     notes, gaps} and the fields of the type
+ *     type        systemd, docker, podman or vm
+ *     properties  those of the resource, except for the checks and for Volumes. They have
+ *                 DISCOVERY_WITHHELD in place of each value that may be a secret
+ *     ports       [{protocol, address, port}] on this node
+ *     check       {kind: Http|Command|Tcp, value, asks} that has passed; missing if none has
+ *     data        [{path, reason, shared, target, in_layer}]: the directories with data. `shared`
+ *                 means that other nodes can mount it already. `target` is its path in a
+ *                 container. With `in_layer` it is in no volume, and `path` is that path, too
+ *     accounts    [{name, uid}] of the users who own the data
+ *     storage     {kind: device|export|directory, filesystem, mounted_at, used_as}; `filesystem` is
+ *                 "" for an empty device, `mounted_at` is set if the data is on the device already,
+ *                 and `used_as` if one of `devices` is the same disk
+ *     notes       sentences about the service that its administrator should read
+ *     gaps        sentences about what could not be found out
+ *
+ *     systemd     starters: the units to disable, so that nothing else starts the service
+ *     containers  volumes: [{source, path, target, options, mounted_on_use}], restarts.
+ *                 With `mounted_on_use`, the volume has a driver or a device of its own
+ *     vm          autostart
+ *
+ * The paths and names in `data` and `accounts` have no control characters. */
+#ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROTOCOL_H
+#define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROTOCOL_H
+
+#define DISCOVERY_VERB "discover"
+#define DISCOVERY_WITHHELD "<withheld>"
+
+enum {
+    DISCOVERY_MS = 27000, /* The process is killed after this time. */
+    DISCOVERY_BYTES_MAX = 512 << 10,
+    DISCOVERY_DIRECTORIES_MAX = 16,
+};
+
+/* Returns the exit status: 0, or 2 if the input is malformed. */
+int discovery_main(void);
+
+#endif

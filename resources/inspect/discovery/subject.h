@@ -1,0 +1,102 @@
+/* The facts found so far about the service that is being discovered (protocol.h). Everything
+ * lives in one arena. The functions of this directory block. */
+#ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_SUBJECT_H
+#define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_SUBJECT_H
+
+#include "net/message.h"
+#include "resources/inspect/discovery/protocol.h"
+#include "resources/inspect/files/mentions.h"
+#include "resources/inspect/files/path_lookup.h"
+#include "resources/inspect/recorder/notes.h"
+
+enum { TEXT_SET_MAX = 64, SUBJECT_ACCOUNTS_MAX = 8 };
+
+/* Distinct strings in the order of their addition. A zeroed struct is empty. */
+struct text_set {
+    const char *items[TEXT_SET_MAX];
+    unsigned count;
+};
+
+/* Add a borrowed string, unless the set has it or is full. */
+void text_set_add(struct text_set *set, const char *text);
+bool text_set_has(const struct text_set *set, const char *text);
+/* Join the first few strings with commas, and count the others. */
+const char *text_set_join(const struct text_set *set, struct arena *a);
+
+struct data_directory {
+    const char *path;
+    const char *reason; /* A clause that says why the directory counts as data. */
+    const char *target; /* The directory's path in a container; NULL for other services. */
+    bool is_guess;      /* The service was not seen to use it, and does not declare it. */
+    bool is_shared;     /* All nodes are known to be able to mount the directory. */
+    bool is_in_layer;
+    bool is_crowded; /* The directory has files of other programs, and so cannot move. */
+};
+
+struct subject_account {
+    uid_t uid;
+    gid_t gid;
+};
+
+struct subject {
+    struct arena *a;
+    struct path_lookup *lookup;
+    const char *type, *name;
+    const char *refusal; /* Why no definition can be proposed; NULL: one can. */
+    bool is_running;
+    /* Other instances of the same program may run on this node, so its usual paths and sockets
+     * say nothing about this one. */
+    bool is_one_of_many;
+    uint64_t started_ms;       /* By the wall clock; 0: unknown. */
+    struct message properties; /* A map. */
+    struct message details;    /* A map with the fields of the type. */
+
+    struct bytes pids;        /* Of pid_t. */
+    struct text_set programs; /* The file names of the processes' executables. */
+    struct subject_account accounts[SUBJECT_ACCOUNTS_MAX]; /* Without root. */
+    unsigned account_count;
+    struct noted_port ports[RECORD_PORTS_MAX];
+    unsigned port_count;
+    struct mentions mentions;
+
+    struct data_directory data[DISCOVERY_DIRECTORIES_MAX];
+    unsigned data_count;
+    struct text_set disposable; /* The directories of its logs, caches and temporary files. */
+    struct text_set doubtful;   /* Directories that may have data, but without a sign of it. */
+    struct text_set notes, gaps;
+};
+
+#define SUBJECT_TEXT __attribute__((format(printf, 2, 3)))
+/* Each takes whole sentences. The first refusal stays. */
+void subject_refuse(struct subject *s, const char *format, ...) SUBJECT_TEXT;
+void subject_note(struct subject *s, const char *format, ...) SUBJECT_TEXT;
+void subject_gap(struct subject *s, const char *format, ...) SUBJECT_TEXT;
+
+/* Say that a writable volume is left behind, because it is a directory such as /srv. */
+void subject_gap_common_volume(struct subject *s, const char *path);
+
+void subject_add_account(struct subject *s, uid_t uid, gid_t gid);
+/* Add a directory with data. Of two that contain each other, the upper one stays. */
+void subject_add_data(struct subject *s, struct data_directory added);
+bool subject_data_contains(const struct subject *s, const char *path);
+/* Take the processes from a cgroup, which is a path as in /proc/PID/cgroup. */
+void subject_list_processes(struct subject *s, const char *cgroup);
+
+/* Return whether a file that the service writes counts as data. */
+bool path_suggests_data(const char *path);
+/* Return whether the path lies where the system keeps logs, caches and temporary files. A name
+ * such as log/ elsewhere is not enough, since it may be that of a transaction log. */
+bool path_is_for_scratch(const char *path);
+
+/* Return whether `text` can stand in a shell command that root will paste. */
+bool text_is_printable(const char *text);
+
+/* The outcome of the search for a service of one type. */
+enum subject_search {
+    SUBJECT_ABSENT,
+    SUBJECT_UNREACHABLE, /* The manager of this type does not answer. */
+    SUBJECT_STOPPED,
+    SUBJECT_RUNNING,
+};
+
+#endif

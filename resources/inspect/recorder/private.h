@@ -1,0 +1,96 @@
+/* Private to the recorder process: its loop (process.c), the windows of its services (windows.c),
+ * and the attribution of events to those (attribution.c). One thread. */
+#ifndef HOLDFAST_RESOURCES_INSPECT_RECORDER_PRIVATE_H
+#define HOLDFAST_RESOURCES_INSPECT_RECORDER_PRIVATE_H
+
+#include "resources/inspect/recorder/changes.h"
+#include "resources/inspect/recorder/file_events.h"
+#include "resources/inspect/recorder/lineage.h"
+#include "resources/inspect/recorder/open_files.h"
+#include "resources/inspect/recorder/protocol.h"
+#include "resources/inspect/recorder/units.h"
+
+enum { CHANGED_PATHS_MAX = 16 };
+
+enum window {
+    WINDOW_CLOSED,
+    WINDOW_STARTING,  /* Everything that the service opens is noted. */
+    WINDOW_ARMED,     /* A file has changed, and the service has not opened it yet. */
+    WINDOW_RELOADING, /* Only the events of the reloading processes are noted. */
+};
+
+/* Times are by clock_slewed_ms(). */
+struct service {
+    uint64_t id, start, run, online_ms; /* As in protocol.h. */
+    enum service_kind kind;
+    pid_t guardian;
+    struct units units;
+    struct notes notes;
+
+    enum window window;
+    uint64_t opened_ms;   /* When the window entered its state. */
+    uint64_t last_new_ms; /* When the service last loaded a new path. */
+    unsigned reloaded;    /* How many paths the reload has added. */
+    struct changed_path {
+        char *path;
+        bool is_opened;
+    } changed[CHANGED_PATHS_MAX];
+    unsigned changed_count;
+    bool has_unseen_systemctl; /* A script ran systemctl, with arguments that are not known. */
+
+    uint64_t visit_ms; /* When /proc is read next, and the record stored if it has changed. */
+    bool needs_thorough_visit, needs_unit_files;
+    char *gap_unless_stored; /* Not NULL: the stored record is yet to be loaded. */
+    struct value defines;    /* Paths that are yet to be noted. In `arena`. */
+    struct arena arena;
+    UT_hash_handle by_id, by_guardian;
+};
+
+struct recording {
+    uv_loop_t loop;
+    char *dir, *records_dir;     /* The data directory without symbolic links, and DATA/observed. */
+    struct bytes cluster_mounts; /* Mount points, each with its NUL. */
+    char *cgroups_top;           /* May be NULL. */
+    struct record_sources sources;
+    struct file_events events;
+    struct lineage lineage;
+    struct accounts accounts;
+    struct changes changes;
+    struct service *by_id, *by_guardian;
+    uint64_t batch;          /* Counts the batches of events. */
+    uint64_t armed_events;   /* Events outside of starts, in the present budget of may_arm(). */
+    uint64_t budget_ends_ms; /* When the next budget may begin. */
+    unsigned starting_count; /* Start windows at the last batch with events. */
+    bool was_armed;          /* Set by windows_on_change(). */
+    struct bytes with_units; /* For one batch: the services that have units and an open window. */
+    struct bytes backlog;    /* Events below guardians that the daemon has not named yet. */
+    uint64_t backlog_ms;     /* When the backlog was last of use. */
+    struct unit_files_query query;
+    uint64_t queried_id, queried_start;
+};
+
+/* Apply a message of the daemon about a resource. */
+void windows_apply_message(struct recording *r, const struct value *message);
+void windows_on_change(const char *dir, const char *path, enum change what, void *data);
+/* Note that the process `p` of the service has used `path`, if the service's window admits that.
+ * `p` is a copy if it comes from the backlog. */
+void windows_note(struct recording *r, struct service *s, struct lineage_process *p,
+                  const char *path, unsigned use);
+/* Give a gap to each service that is starting or reloading. */
+void windows_set_gap(struct recording *r, const char *clause);
+/* Close the windows that are due, and store records, for a short while. Returns when to call it
+ * again. `ret_is_open` says whether a window is open. */
+uint64_t windows_advance(struct recording *r, bool *ret_is_open);
+void windows_release(struct recording *r);
+
+/* Hand the events of the batch to their services. */
+void attribute_events(struct recording *r);
+/* Drop the backlog if no service has needed it for a while. */
+void attribution_expire_backlog(struct recording *r);
+void attribution_release(struct recording *r);
+/* Return whether a process below the guardian of `s` is a part of the service. */
+bool descent_is_of_service(const struct descent *d, const struct service *s);
+/* Get the identity of a process, or else that of its parent. Reads /proc once for each batch. */
+const struct record_account *find_account(struct recording *r, struct lineage_process *p);
+
+#endif
