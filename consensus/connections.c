@@ -2,7 +2,7 @@
 #include <stddef.h>
 
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/transport/transport.h"
 #include "consensus/transport/wire.h"
 

@@ -9,7 +9,7 @@
 
 #include "consensus/apply_queue.h"
 #include "consensus/consensus.h"
-#include "consensus/guard/election_round.h"
+#include "consensus/libraft/election_round.h"
 #include "consensus/storage/batch.h"
 #include "consensus/storage/retention.h"
 

@@ -5,8 +5,8 @@
 
 #include "base/format/scan.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
-#include "consensus/guard/longest_log_first.h"
+#include "consensus/libraft/guard.h"
+#include "consensus/libraft/longest_log_first.h"
 
 struct log_summary consensus_summarize_log(const struct consensus *c)
 {

@@ -1,7 +1,7 @@
 #include "consensus/idle.h"
 
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 
 void consensus_set_pre_proposal_hook(struct consensus *c, void (*hook)(void *data), void *data)
 {

@@ -9,7 +9,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/storage/image.h"
 
 enum { POLL_US = 1000 };

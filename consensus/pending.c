@@ -1,7 +1,7 @@
 #include "consensus/pending.h"
 
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/third_vote.h"
 
 /* Count the voters of `conf` that do not vote in `other`, and note one of them in *ret_id. */

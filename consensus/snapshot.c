@@ -8,7 +8,7 @@
 #include "base/log/log.h"
 #include "consensus/apply_queue.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/storage/image.h"
 #include "consensus/storage/room.h"
 #include "consensus/storage/segments.h"

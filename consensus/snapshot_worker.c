@@ -17,7 +17,7 @@
 #include "base/memory.h"
 #include "base/os/fork_snapshot.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/storage/heap.h"
 #include "consensus/storage/image.h"
 
@@ -97,7 +97,7 @@ static void on_read_back(uv_work_t *work, int status)
 
     (void)status;
     c->taking = NULL;
-    if (c->closing) { /* At shutdown, consensus/guard/ cancels libraft's snapshot request. */
+    if (c->closing) { /* At shutdown, consensus/libraft/ cancels libraft's snapshot request. */
         free_own_snapshot_in_thread(t);
         return;
     }

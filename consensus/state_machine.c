@@ -7,7 +7,7 @@
 #include "base/invariant.h"
 #include "consensus/apply_queue.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/storage/image.h"
 
 /* Get the time at which the entry that is being applied reached this node's Raft log. libraft

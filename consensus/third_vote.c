@@ -2,8 +2,8 @@
 
 #include "base/clock.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
-#include "consensus/guard/longest_log_first.h"
+#include "consensus/libraft/guard.h"
+#include "consensus/libraft/longest_log_first.h"
 
 /* -------------------------------------------------------------------- queries */
 

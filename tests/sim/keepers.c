@@ -2,7 +2,7 @@
  * tests/system/cluster/test_vanished_files.py test the keepers. */
 #include <stdlib.h>
 
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/storage/acked.h"
 #include "consensus/storage/heap.h"
 #include "node/dir_keeper.h"

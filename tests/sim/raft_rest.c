@@ -2,7 +2,7 @@
  * acknowledged, on the simulated disk; and the guard, which must not outlive its
  * process. */
 #include "base/error.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/storage/acked.h"
 #include "consensus/storage/disk_check.h"
 #include "consensus/storage/room.h"

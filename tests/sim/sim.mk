@@ -32,12 +32,12 @@ SIM_COMPILED := $(shell grep -l INVARIANT $(SIM_SOURCES))
 $(call sim_flags,base/digest.c,-O2) # At -O1, xxHash calls memcpy() for each word.
 
 # Smaller limits, so that short histories reach them.
-$(call sim_flags,consensus/guard/commit.c,-DTURN_BYTES=400)
+$(call sim_flags,consensus/libraft/commit.c,-DTURN_BYTES=400)
 $(call sim_flags,consensus/state_machine.c,-DAT_ONCE_BYTES=800 -DLATER_BYTES=400)
 $(call sim_flags,groupmgr/state/record.c groupmgr/state/session.c,-DFULL_TABLE_LOG2=5U)
 $(call sim_flags,groupmgr/rules/recovery/rescue.c,-DGROUPS_A_TURN=2)
 $(call sim_flags,node/services/executor/queue.c,-DLOOKS_A_TURN=5)
-$(call sim_flags,$(addprefix consensus/guard/,guard_messages.c resend.c split_entries.c),-DPART_BYTES=2000)
+$(call sim_flags,$(addprefix consensus/libraft/,guard_messages.c resend.c split_entries.c),-DPART_BYTES=2000)
 $(call sim_flags,consensus/transport/snapshot_send.c,-DSNAPSHOT_CHUNK_BYTES=700)
 $(call sim_flags,groupmgr/state/session.c groupmgr/restore.c node/peers/relay/relay_changes.c \
     node/calls/query.c,-include tests/sim/session_limits.h)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "node/daemon.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/keys.h"

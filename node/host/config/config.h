@@ -102,7 +102,7 @@ enum { ROUND_TRIPS_MS = 50 }; /* Time for disks and messages: votes, the first e
  *   died (lead_leases.c, is_late());
  * - 3 T, with T for election_ms: up to 2 T until the others notice the leader's death, up to T/4
  *   for a pre-vote round that fails, up to 3T/4 for a round of votes
- * (consensus/guard/election_round.h);
+ * (consensus/libraft/election_round.h);
  * - three heartbeats, since raft checks the time once a heartbeat, so each of those three steps may
  *   begin a heartbeat late;
  * - ROUND_TRIPS_MS for disks and messages;

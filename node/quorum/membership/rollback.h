@@ -31,7 +31,7 @@
  *    node writes the new generation to its own directory, and has the others keep it on their
  *    disks.
  * 3. When enough of them do, its raft is released. For ten seconds the starting node lets the
- *    connected voter with the longest log lead (consensus/guard/longest_log_first.h).
+ *    connected voter with the longest log lead (consensus/libraft/longest_log_first.h).
  *
  * *Invariant:* if two directories have the same origin and both were released, the older one is not
  * released again. "Enough" is a majority of the voters, the starting node included, so a whole

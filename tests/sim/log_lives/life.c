@@ -15,7 +15,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "consensus/storage/acked.h"
 #include "consensus/storage/aio.h"
 #include "consensus/storage/disk_check.h"

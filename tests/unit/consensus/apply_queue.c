@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "consensus/storage/image.h"
 #include "tests/unit/consensus/world.h"
 

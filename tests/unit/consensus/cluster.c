@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "tests/unit/consensus/world.h"
 
 TestSuite(cluster, .timeout = 120);

@@ -6,7 +6,7 @@
 
 #include "base/memory.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "consensus/transport/private.h"
 #include "net/tls/tls.h"
 #include "tests/unit/consensus/world.h"

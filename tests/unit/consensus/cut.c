@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "consensus/storage/acked.h"
 #include "consensus/storage/segments.h"
 #include "tests/unit/consensus/world.h"

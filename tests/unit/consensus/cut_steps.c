@@ -1,7 +1,7 @@
 /* A cut leaves its waits for the disk to a thread, and keeps their order. */
 #include <criterion/criterion.h>
 
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "tests/unit/consensus/guard_fake.h"
 
 static struct fake f;

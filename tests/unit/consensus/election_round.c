@@ -1,5 +1,5 @@
 /* The time-outs of election rounds. */
-#include "consensus/guard/election_round.h"
+#include "consensus/libraft/election_round.h"
 
 #include <criterion/criterion.h>
 

@@ -1,4 +1,4 @@
-#include "consensus/guard/forget_leader.h"
+#include "consensus/libraft/forget_leader.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

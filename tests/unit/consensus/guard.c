@@ -1,11 +1,11 @@
 /* The guard ends the process when a write fails, and knows what was acknowledged. */
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 
 #include <criterion/criterion.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "consensus/storage/heap.h"
 #include "tests/unit/consensus/guard_fake.h"
 #include "tests/unit/consensus/world.h"

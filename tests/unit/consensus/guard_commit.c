@@ -1,7 +1,7 @@
 /* What is committed reaches raft little by little. */
 #include <criterion/criterion.h>
 
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "tests/unit/consensus/guard_fake.h"
 
 enum { ENTRIES = 40, ENTRY_BYTES = 1 << 10, TURN_ENTRIES_MAX = 4 };

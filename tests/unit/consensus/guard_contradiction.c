@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <unistd.h>
 
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "tests/unit/consensus/guard_fake.h"
 #include "tests/unit/consensus/world.h"
 

@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 
 enum {
     WRITES_MAX = 4,

@@ -1,5 +1,5 @@
 /* What the guard does to snapshots and messages. */
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* The times of ticks and heartbeats during a rest. One test for each claim of the header. */
-#include "consensus/guard/heartbeat_pace.h"
+#include "consensus/libraft/heartbeat_pace.h"
 
 #include <criterion/criterion.h>
 

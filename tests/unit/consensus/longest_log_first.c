@@ -1,4 +1,4 @@
-#include "consensus/guard/longest_log_first.h"
+#include "consensus/libraft/longest_log_first.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

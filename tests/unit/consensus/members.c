@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "consensus/consensus_private.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 #include "tests/unit/consensus/world.h"
 
 static void open_all(struct world *w)

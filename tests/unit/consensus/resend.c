@@ -1,4 +1,4 @@
-#include "consensus/guard/resend.h"
+#include "consensus/libraft/resend.h"
 
 #include <criterion/criterion.h>
 

@@ -1,5 +1,5 @@
 /* Large messages go in parts, and whoever sent one hears of it once. */
-#include "consensus/guard/split_entries.h"
+#include "consensus/libraft/split_entries.h"
 
 #include <criterion/criterion.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <semaphore.h>
 
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "tests/unit/consensus/guard_fake.h"
 
 static struct fake f;

@@ -8,8 +8,8 @@
  * names the entry before them, and it goes after the part before it on the same connection. If the
  * connection breaks in between, the follower finds a gap and reports it, as for any message that is
  * lost. Loop thread only. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_SPLIT_ENTRIES_H
-#define HOLDFAST_CONSENSUS_GUARD_SPLIT_ENTRIES_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_SPLIT_ENTRIES_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_SPLIT_ENTRIES_H
 
 #include <raft.h>
 

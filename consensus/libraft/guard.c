@@ -1,4 +1,4 @@
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "consensus/storage/heap.h"
 
 /* The guards of this thread, each found by its raft_io. The methods get nothing but the raft_io,

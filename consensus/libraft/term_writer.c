@@ -18,7 +18,7 @@
 
 #include "base/invariant.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 
 enum { WAIT_MS = 50, FOREVER = -1 };
 

@@ -7,7 +7,7 @@
 #include <endian.h>
 
 #include "base/digest.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 
 enum { HEADER_BYTES = 32 }; /* Of a batch, which no other batch shares: storage/batch.h. */
 

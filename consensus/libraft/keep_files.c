@@ -11,7 +11,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/dir_watch.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "consensus/storage/kept_files.h"
 
 enum { CHECK_MS = 250 };

@@ -5,8 +5,8 @@
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
-#include "consensus/guard/split_entries.h"
+#include "consensus/libraft/guard_private.h"
+#include "consensus/libraft/split_entries.h"
 #include "consensus/storage/heap.h"
 #include "consensus/transport/wire.h"
 

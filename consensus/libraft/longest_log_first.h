@@ -12,8 +12,8 @@
  * log. *Invariant:* if this server was given the length of a voter's log, such an election loses no
  * entry of that log. Raft stays safe, since a server may always refuse its vote. The caller must
  * ensure that no server waits forever for a server that cannot lead. Loop thread. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_LONGEST_LOG_FIRST_H
-#define HOLDFAST_CONSENSUS_GUARD_LONGEST_LOG_FIRST_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_LONGEST_LOG_FIRST_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_LONGEST_LOG_FIRST_H
 
 #include <raft.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "consensus/guard/heartbeat_pace.h"
+#include "consensus/libraft/heartbeat_pace.h"
 
 #include <limits.h>
 #include <sys/param.h>

@@ -1,6 +1,6 @@
-#include "consensus/guard/resend.h"
+#include "consensus/libraft/resend.h"
 
-#include "consensus/guard/split_entries.h"
+#include "consensus/libraft/split_entries.h"
 
 enum { PROBE_BYTES_MAX = PART_BYTES / 16 };
 

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 #include "consensus/storage/heap.h"
 #include "consensus/storage/segments.h"
 

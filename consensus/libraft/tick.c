@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 
 /* What libraft has sent and requested during the current tick. */
 struct tick {

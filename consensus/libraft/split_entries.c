@@ -1,4 +1,4 @@
-#include "consensus/guard/split_entries.h"
+#include "consensus/libraft/split_entries.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "consensus/guard/longest_log_first.h"
+#include "consensus/libraft/longest_log_first.h"
 
 struct log_end get_raft_log_end(const struct raft *raft)
 {

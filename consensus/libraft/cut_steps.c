@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 
 enum { POLL_PAUSE_MS = 5, SLOW_DISK_MS = 1000 };
 

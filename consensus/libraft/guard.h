@@ -4,8 +4,8 @@
  * that begins with "Hazard NAME". docs/internals/consistency.md has the overview.
  *
  * Loop thread only. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_GUARD_H
-#define HOLDFAST_CONSENSUS_GUARD_GUARD_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_GUARD_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_GUARD_H
 
 #include <raft.h>
 #include <stdbool.h>

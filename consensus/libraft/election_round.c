@@ -1,4 +1,4 @@
-#include "consensus/guard/election_round.h"
+#include "consensus/libraft/election_round.h"
 
 #include <assert.h>
 #include <sys/param.h>

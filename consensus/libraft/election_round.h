@@ -36,8 +36,8 @@
  * Other timeouts are safe because raft's safety does not depend on time (Raft thesis, section 3.9).
  * These timeouts determine how long an election may take, which node/host/config/config.c compares with
  * the lease (check_timing()). Loop thread. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_ELECTION_ROUND_H
-#define HOLDFAST_CONSENSUS_GUARD_ELECTION_ROUND_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_ELECTION_ROUND_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_ELECTION_ROUND_H
 
 #include <raft.h>
 #include <stdbool.h>

@@ -1,8 +1,8 @@
-#include "consensus/guard/forget_leader.h"
+#include "consensus/libraft/forget_leader.h"
 
 #include <stddef.h>
 
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 
 void forget_leader_on_message(struct forget_leader *s, const struct raft_message *message,
                               uint64_t now_ms)

@@ -1,13 +1,13 @@
 /* Shared by the source files of the guard; see guard.h. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_GUARD_PRIVATE_H
-#define HOLDFAST_CONSENSUS_GUARD_GUARD_PRIVATE_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_GUARD_PRIVATE_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_GUARD_PRIVATE_H
 
 #include "base/histogram.h"
-#include "consensus/guard/forget_leader.h"
-#include "consensus/guard/guard.h"
-#include "consensus/guard/heartbeat_pace.h"
-#include "consensus/guard/longest_log_first.h"
-#include "consensus/guard/resend.h"
+#include "consensus/libraft/forget_leader.h"
+#include "consensus/libraft/guard.h"
+#include "consensus/libraft/heartbeat_pace.h"
+#include "consensus/libraft/longest_log_first.h"
+#include "consensus/libraft/resend.h"
 #include "consensus/storage/cut.h"
 
 /* raft_uv keeps two snapshots. */

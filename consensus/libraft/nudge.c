@@ -1,10 +1,10 @@
-#include "consensus/guard/nudge.h"
+#include "consensus/libraft/nudge.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
-#include "consensus/guard/guard.h"
+#include "consensus/libraft/guard.h"
 
 enum { PEERS_MAX = 256 }; /* Servers that were members since the process started. */
 

@@ -18,8 +18,8 @@
  * A follower does not stand either while it writes entries or a snapshot, which lasts for as long
  * as its disk hangs. That follower keeps its leader in raft, and so refuses its vote: writing a
  * term would block its loop. But it must not report that there is a leader. Loop thread. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_FORGET_LEADER_H
-#define HOLDFAST_CONSENSUS_GUARD_FORGET_LEADER_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_FORGET_LEADER_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_FORGET_LEADER_H
 
 #include <raft.h>
 #include <stdbool.h>

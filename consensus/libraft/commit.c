@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "base/memory.h"
-#include "consensus/guard/guard_private.h"
+#include "consensus/libraft/guard_private.h"
 
 #ifndef TURN_BYTES           /* The simulation uses a lower limit. */
 #define TURN_BYTES (4 << 10) /* Bytes applied per loop iteration; equals BATCH_WORK_MAX. */

@@ -19,8 +19,8 @@
  * repetitions starts again. Otherwise a node that returns would wait for as long as it was away,
  * and meanwhile the loss of another one would leave no majority that could commit. Pure; loop
  * thread only. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_RESEND_H
-#define HOLDFAST_CONSENSUS_GUARD_RESEND_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_RESEND_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_RESEND_H
 
 #include <raft.h>
 #include <stdint.h>

@@ -29,8 +29,8 @@
  * No message gets a new field. The announcement is the `version` of an AppendEntries, which libraft
  * sends as 0 and never reads. What a server accepts is the high byte of `features` in its answers,
  * where libraft sends 0 and reads only the lowest bit. Pure; times are by raft's clock. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_HEARTBEAT_PACE_H
-#define HOLDFAST_CONSENSUS_GUARD_HEARTBEAT_PACE_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_HEARTBEAT_PACE_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_HEARTBEAT_PACE_H
 
 #include <raft.h>
 #include <stdbool.h>

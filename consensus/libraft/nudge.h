@@ -12,8 +12,8 @@
  * entries, and it carries a commit index that libraft has reached since. The heartbeat is sent only
  * if the peer has acknowledged those entries, so the consistency check at the peer succeeds. Loop
  * thread. */
-#ifndef HOLDFAST_CONSENSUS_GUARD_NUDGE_H
-#define HOLDFAST_CONSENSUS_GUARD_NUDGE_H
+#ifndef HOLDFAST_CONSENSUS_LIBRAFT_NUDGE_H
+#define HOLDFAST_CONSENSUS_LIBRAFT_NUDGE_H
 
 #include <raft.h>
 
