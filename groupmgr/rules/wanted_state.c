@@ -1,8 +1,8 @@
 #include "groupmgr/rules/wanted_state.h"
 
-#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"

@@ -1,4 +1,4 @@
-#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/kept_offline.h"
 
 #include <inttypes.h>
 #include <stdio.h>

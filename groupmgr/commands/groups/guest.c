@@ -12,7 +12,7 @@
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/providers.h"
-#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"

@@ -23,7 +23,7 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
 #include "groupmgr/state/access/preemption_ban.h"
-#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"

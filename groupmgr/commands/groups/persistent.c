@@ -2,9 +2,9 @@
 
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/rules/wanted_state.h"
-#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings/changed.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "groupmgr/commands/groups/persistent.h"
-#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/common_property.h"

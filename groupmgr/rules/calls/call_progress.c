@@ -5,7 +5,7 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/set_operation.h"
 #include "groupmgr/set_state.h"
-#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/predicates.h"
 
 bool group_is_on_requested_node(const struct outcome *o)

@@ -6,7 +6,7 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
 #include "groupmgr/veto.h"

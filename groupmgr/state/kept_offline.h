@@ -1,6 +1,6 @@
 /* Tracks resources taken offline after `cluster stop`, which `cluster start` must not start. */
-#ifndef HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
-#define HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
+#ifndef HOLDFAST_GROUPMGR_STATE_KEPT_OFFLINE_H
+#define HOLDFAST_GROUPMGR_STATE_KEPT_OFFLINE_H
 
 #include "groupmgr/cluster_stop.h"
 #include "groupmgr/state/record.h"
