@@ -9,9 +9,9 @@
 #include <stdint.h>
 
 #include "base/value.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/names.h"
 
-/* The permission that a call needs. cluster_access() says who has which (groupmgr/access.h).
+/* The permission that a call needs. cluster_access() says who has which (groupmgr/state/access/access.h).
  */
 enum right {
     RIGHT_NONE, /* Every caller. The handler decides what to reveal. */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "groupmgr/registry.h"
+#include "groupmgr/state/registry.h"
 
 /* Get the method's parameter at `position`, skipping UNUSED ones; NULL if there are fewer. */
 static const struct param *param_at_position(const struct method *m, uint32_t position)

@@ -1,16 +1,13 @@
 #include <string.h>
 
-#include "groupmgr/cluster_stop.h"
 #include "groupmgr/commands/access.h"
 #include "groupmgr/commands/condition.h"
 #include "groupmgr/commands/groups/promotions.h"
 #include "groupmgr/commands/groups/set_commands.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/management.h"
-#include "groupmgr/double_run.h"
 #include "groupmgr/engine/review.h"
 #include "groupmgr/engine/rule_table.h"
-#include "groupmgr/limited_operator.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/rules/calls/call_outcome.h"
@@ -30,6 +27,8 @@
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
 #include "groupmgr/state/access/authorship.h"
+#include "groupmgr/state/access/limited_operator.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
@@ -38,6 +37,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/group_graph.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/settings/registry_store.h"
@@ -122,7 +122,7 @@ static void timers_run(struct cluster *c)
 
 static command_handler *const handlers[COMMAND_KIND_END] = {
 #define COMMAND(kind, name, handler, ...) [COMMAND_##kind] = (handler),
-#include "groupmgr/commands.def"
+#include "groupmgr/state/commands.def"
 };
 
 /* A success would suggest to a client that all which follows from its call has begun, such as the

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "groupmgr/held_guest.h"
 #include "groupmgr/liveness/fencing.h"
 #include "groupmgr/rules/calls/queue_sleep.h"
 #include "groupmgr/rules/calls/unconfirmed.h"
@@ -17,7 +16,6 @@
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/sets/steps.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/nodes/departed.h"
 #include "groupmgr/state/nodes/fence_device.h"
@@ -29,8 +27,10 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/resources/type_index.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/settings/registry_store.h"

@@ -2,7 +2,7 @@
 
 #include "groupmgr/commands/groups/possible_owners.h"
 #include "groupmgr/commands/management.h"
-#include "groupmgr/double_run.h"
+#include "groupmgr/state/resources/double_run.h"
 
 uint32_t cluster_precheck_command(struct cluster *c, const struct command *cmd, struct reply *ret)
 {

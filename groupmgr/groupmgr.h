@@ -18,15 +18,15 @@
 #ifndef HOLDFAST_GROUPMGR_GROUPMGR_H
 #define HOLDFAST_GROUPMGR_GROUPMGR_H
 
-#include "groupmgr/command.h"
-#include "groupmgr/events.h"
-#include "groupmgr/fence_devices.h"
-#include "groupmgr/networks.h"
-#include "groupmgr/objects.h"
-#include "groupmgr/outcomes.h"
-#include "groupmgr/properties.h"
-#include "groupmgr/registry.h"
+#include "groupmgr/state/command.h"
+#include "groupmgr/state/events.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/nodes/fence_devices.h"
+#include "groupmgr/state/nodes/networks.h"
+#include "groupmgr/state/objects.h"
+#include "groupmgr/state/outcomes.h"
+#include "groupmgr/state/registry.h"
+#include "groupmgr/state/settings/properties.h"
 
 /* The functional levels that this build knows; see level.h. 1: all that there was before levels.
  * 2: TerminateBudget, SelfFencing, and what renewals say of a node's log (RENEWAL_FLAGS_LEVEL).

@@ -4,11 +4,11 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/move_check.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/move_check.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/resources/role.h"
 
 /* A rehearsal under way. */

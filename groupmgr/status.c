@@ -1,9 +1,9 @@
 /* Computes the states and the status bits that clients of the Windows API are shown. */
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/placement/placement.h"
-#include "groupmgr/set_state.h"
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/set_state.h"
 
 /* Get a clone's state: the first of pending, Online, Failed, Offline that any instance has. */
 static enum resource_state combined_clone_state(const struct resource *original)

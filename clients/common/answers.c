@@ -7,7 +7,7 @@
 #include "base/format/duration.h"
 #include "base/format/sanitize.h"
 #include "base/text.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/names.h"
 
 bool field_equals(const struct value *v, const char *key, const char *text)
 {

@@ -2,9 +2,9 @@
 #include "base/error.h"
 #include "clients/common/request.h"
 #include "clients/definition/calls.h"
-#include "groupmgr/names.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/names.h"
+#include "groupmgr/state/resources/sets.h"
 
 enum { PAGE_ITEMS = 1000 };
 

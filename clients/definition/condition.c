@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "clients/definition/calls.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/names.h"
 
 /* An object's expected version, to detect concurrent changes: the log index of its last change of
  * settings, and for a group the highest allowed log index of its last start or stop. */

@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "clients/definition/calls.h"
-#include "groupmgr/claim.h"
+#include "groupmgr/state/resources/claim.h"
 
 /* Limits for asking how new shared disks will be protected: total time, and dependencies sent per
  * disk. Disks skipped for lack of time get their warnings during the apply. */

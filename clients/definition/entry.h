@@ -6,7 +6,7 @@
 #include "clients/common/tree.h"
 #include "clients/definition/definition.h"
 #include "clients/definition/property.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/names.h"
 
 enum entry_kind {
     ENTRY_CLUSTER,

@@ -4,7 +4,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "clients/definition/entry.h"
-#include "groupmgr/properties.h"
+#include "groupmgr/state/settings/properties.h"
 #include "resources/schema/types.h"
 
 static bool resource_has_agent_type(const struct entry *e)

@@ -3,8 +3,8 @@
 
 #include "base/secret.h"
 #include "clients/definition/entry.h"
-#include "groupmgr/names.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/names.h"
 
 /* A property that this program does not know is left out, and so is never changed. A value that the
  * type's current description would reject is kept unchanged. */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "groupmgr/properties.h"
+#include "groupmgr/state/settings/properties.h"
 #include "resources/schema/types.h"
 
 static void info_from_type_property(const struct type_property *p, struct property_info *ret)

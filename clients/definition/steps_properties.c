@@ -4,7 +4,7 @@
 #include "base/secret.h"
 #include "base/text.h"
 #include "clients/definition/planner.h"
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 struct comparison {
     struct planner *planner;

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "clients/definition/calls.h"
-#include "groupmgr/claim.h"
+#include "groupmgr/state/resources/claim.h"
 
 static void add_warning(struct arena *a, struct planned *p, const char *about, const char *text)
 {

@@ -1,6 +1,6 @@
 /* Translates the cluster's options and its nodes. */
 #include "clients/import/private.h"
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 
 static const struct report_rule option_rules[] = {
     {"dc-version cluster-infrastructure last-lrm-refresh have-watchdog expected-quorum-votes "

@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "clients/common/tree.h"
 #include "clients/import/xml.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/names.h"
 
 enum { SCORE_INFINITY = 1000000, ON_ALL_NODES = -1, PRIORITY_USUAL = 2000 };
 enum { BUDGET_MS_MAX = 600000 };

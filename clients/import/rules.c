@@ -3,7 +3,7 @@
 
 #include "base/array.h"
 #include "clients/import/private.h"
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 
 enum { RULE_DEPTH_MAX = 40 }; /* An id-ref can lead back to its own rule. */
 

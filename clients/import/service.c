@@ -3,7 +3,7 @@
 
 #include "clients/definition/entry.h"
 #include "clients/import/private.h"
-#include "groupmgr/claim.h"
+#include "groupmgr/state/resources/claim.h"
 #include "resources/schema/given_ocf_agents.h"
 #include "resources/schema/given_systemd.h"
 #include "resources/schema/types.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "clients/import/private.h"
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 
 enum { AMOUNT_DIGITS_MAX = 10, DESCRIPTION_BYTES_MAX = 1000 };
 

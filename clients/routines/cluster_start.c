@@ -1,12 +1,12 @@
 /* `cluster start`: brings online what `cluster stop` has recorded, providers first, each group on
  * its former node. If that node cannot take the group, the cluster chooses another, except for a
  * primary: only the former primary is known to have all data. What a client has taken offline since
- * the stop stays offline: groupmgr/cluster_stop.h. */
+ * the stop stays offline: groupmgr/state/cluster_stop.h. */
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/routines/routines.h"
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 
 /* How long an agent may take to give the former primary its promotion score. */
 enum { SCORE_MS_MAX = 60 * 1000 };

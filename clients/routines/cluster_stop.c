@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "clients/common/attention_traits.h"
 #include "clients/routines/routines.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 
 enum { WARNING_LINGERS_MS = 6000, WARNING_POLL_MS = 500 };
 enum granularity { WHOLE, BY_RESOURCE, BY_MEMBER };

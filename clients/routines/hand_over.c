@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
 
 enum { OBSTACLES_SHOWN_MAX = 20 };
 

@@ -1,5 +1,5 @@
 /* `cluster adopt` and `cluster release`, which take running services from another manager and give
- * them back: groupmgr/management.h. They are used like the routines of routines.h. */
+ * them back: groupmgr/state/management.h. They are used like the routines of routines.h. */
 #ifndef HOLDFAST_CLIENTS_ROUTINES_HAND_OVER_H
 #define HOLDFAST_CLIENTS_ROUTINES_HAND_OVER_H
 

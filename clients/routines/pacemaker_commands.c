@@ -6,8 +6,8 @@
 #include "base/format/sanitize.h"
 #include "clients/common/shell_text.h"
 #include "clients/routines/hand_over.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/resources/promotion.h"
 
 /* The promotion score that keeps the primary promoted: above any agent's score, below INFINITY.
  * Agents such as Redis' may score standbys above the primary when they find them running. */

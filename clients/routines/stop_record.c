@@ -3,7 +3,7 @@
 #include <endian.h>
 
 #include "base/error.h"
-#include "groupmgr/cluster_stop.h"
+#include "groupmgr/state/cluster_stop.h"
 
 #define RECORD_RUN "Run"
 

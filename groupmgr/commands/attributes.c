@@ -4,7 +4,6 @@
 
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/nodes/node_life.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/placement/requirements.h"
 #include "groupmgr/rules/placement/tracking.h"
 #include "groupmgr/rules/sets/election.h"
@@ -12,6 +11,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/job_runs.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
 

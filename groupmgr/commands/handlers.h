@@ -11,7 +11,7 @@
 typedef uint32_t command_handler(struct cluster *c, const struct command *cmd, struct reply *reply);
 
 #define COMMAND(kind, name, handler, ...) command_handler handler;
-#include "groupmgr/commands.def"
+#include "groupmgr/state/commands.def"
 
 /* Replace the operation of `g` with the offline that `cmd` requests, and plan its stops. */
 void group_plan_offline(struct cluster *c, struct group_record *g, const struct command *cmd);

@@ -1,6 +1,5 @@
-#include "groupmgr/limited_operator.h"
+#include "groupmgr/state/access/limited_operator.h"
 
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/placement/target.h"
 #include "groupmgr/rules/providers.h"
@@ -9,6 +8,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/role.h"
 
 enum object_kind limited_operator_object(enum command_kind kind)

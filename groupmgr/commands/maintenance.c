@@ -2,7 +2,6 @@
  * are noted, but not acted upon. */
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/management.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/cluster_maintenance.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/resource_maintenance.h"
@@ -10,6 +9,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/promotion.h"
 
 enum { MAINTENANCE_END = 0, MAINTENANCE_BEGIN = 1 };
 

@@ -12,7 +12,7 @@
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* `cluster release` needs all hosts up and no operation or drain running. A down node would keep
  * its systemd drop-ins, and a stop that is still planned would leave its service running. */

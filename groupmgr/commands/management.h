@@ -1,4 +1,4 @@
-/* Switches between managing, releasing and adopting running services (groupmgr/management.h), and
+/* Switches between managing, releasing and adopting running services (groupmgr/state/management.h), and
  * enforces the mode. Each function returns 0 or an error code. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_MANAGEMENT_H
 #define HOLDFAST_GROUPMGR_COMMANDS_MANAGEMENT_H

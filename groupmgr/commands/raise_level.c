@@ -3,10 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/liveness/hosting.h"
-#include "groupmgr/next_stop.h"
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/retry.h"
@@ -14,9 +12,11 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/kept_offline.h"
+#include "groupmgr/state/next_stop.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/lock_list.h"
 #include "groupmgr/state/resources/state_path_list.h"

@@ -9,7 +9,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 const char *verify_node_fencing(const struct cluster *c, const struct node_record *n,
                                 enum check_scope scope)

@@ -1,8 +1,8 @@
 #include "groupmgr/liveness/log_lag.h"
 
 #include "groupmgr/liveness/hosting.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/transition.h"
 
 /* Return whether the group's owner has to start, stop, fail or check one of the group's resources.

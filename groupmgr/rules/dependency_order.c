@@ -1,7 +1,6 @@
 #include "groupmgr/rules/dependency_order.h"
 
 #include "base/digest.h"
-#include "groupmgr/next_stop.h"
 #include "groupmgr/rules/calls/inherited_stop.h"
 #include "groupmgr/rules/calls/locked_offline.h"
 #include "groupmgr/rules/calls/queue.h"
@@ -25,11 +24,12 @@
 #include "groupmgr/rules/unused.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/next_stop.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 static void plan_store(struct cluster *c, struct resource_record *r, enum plan plan,
                        enum cause cause)

@@ -9,7 +9,7 @@
 #define HOLDFAST_GROUPMGR_RULES_DEPENDENCY_ORDER_H
 
 #include "groupmgr/state/record.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Only these three functions plan a start or a stop. The caller must have asked the gate with
  * `motive`: about `r` for plan_set(), and about `g` for the other two. */

@@ -22,7 +22,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 static bool any_resource_matches(const struct group_record *g,
                                  bool (*holds)(const struct resource_record *))

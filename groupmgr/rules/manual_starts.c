@@ -3,18 +3,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/outcome.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 static bool has_resource_in_own_maintenance(const struct group *g)
 {

@@ -1,4 +1,4 @@
-#include "groupmgr/next_stop.h"
+#include "groupmgr/state/next_stop.h"
 
 #include "groupmgr/rules/calls/inherited_stop.h"
 #include "groupmgr/rules/recovery/failure.h"

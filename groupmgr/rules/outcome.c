@@ -1,6 +1,5 @@
 #include "groupmgr/rules/outcome.h"
 
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/calls/stop_proof.h"
@@ -15,8 +14,9 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* ------------------------------------------ optional and mandatory stops */
 

@@ -11,7 +11,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/dependency.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 static bool is_same_node(const struct group_dependency *d)
 {

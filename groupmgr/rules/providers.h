@@ -9,7 +9,7 @@
 #define HOLDFAST_GROUPMGR_RULES_PROVIDERS_H
 
 #include "groupmgr/state/resources/group_graph.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Flags of struct announcement: what a group's providers and dependents know of its state. */
 enum {

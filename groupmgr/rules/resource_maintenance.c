@@ -1,11 +1,11 @@
 #include "groupmgr/rules/resource_maintenance.h"
 
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/recovery/failure.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/compat_wake.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/transition.h"
 
 /* A resource that keeps crashing is often just being started again. */

@@ -1,5 +1,5 @@
 /* Maintenance of a resource: an operator works on its service. Failures are noted, but not acted
- * upon, and no preference stops or moves the resource (groupmgr/veto.h).
+ * upon, and no preference stops or moves the resource (groupmgr/state/veto.h).
  *
  * Invariant: only a client ends the maintenance, by saying so or by taking the resource offline. It
  * outlasts restarts, moves and the loss of the node. */

@@ -21,7 +21,6 @@
 #include "groupmgr/rules/sets/set_operation.h"
 #include "groupmgr/rules/unused.h"
 #include "groupmgr/rules/wanted_state.h"
-#include "groupmgr/set_state.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/compat_wake.h"
@@ -30,6 +29,7 @@
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "groupmgr/state/transition.h"
 
 /* ------------------------------------------------------------- operations */

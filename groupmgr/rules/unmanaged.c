@@ -1,10 +1,10 @@
-#include "groupmgr/unmanaged.h"
+#include "groupmgr/state/resources/unmanaged.h"
 
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/level.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
+#include "groupmgr/state/veto.h"
 
 /* A resource that the cluster has never run may still belong to an operator or another manager. */
 static bool is_kept_stopped(const struct resource *r, const struct node *n)

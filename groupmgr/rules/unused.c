@@ -1,15 +1,15 @@
 #include "groupmgr/rules/unused.h"
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Return whether `g` runs or starts on its owner node, and so already has capacity there. */
 static bool group_runs_or_starts(const struct group_record *g)

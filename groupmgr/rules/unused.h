@@ -1,4 +1,4 @@
-/* Flags as *unused* the alternatives (groupmgr/alternatives.h) that do not fit the owner of their
+/* Flags as *unused* the alternatives (groupmgr/state/resources/alternatives.h) that do not fit the owner of their
  * group. An unused resource should not run, so nothing starts or retries it, and it does not count
  * for the state of its group. Its desired state stays, for the nodes that it fits.
  *

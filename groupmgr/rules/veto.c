@@ -1,17 +1,17 @@
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 #include <stdlib.h>
 
-#include "groupmgr/disk_fencing.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/retry.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/promotion.h"
 
 /* ------------------------------------------------------------------ the table */
 

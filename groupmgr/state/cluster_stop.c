@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/sets.h"
 
 static const struct registry_value *read_cluster_stop_record(const struct group *g,
                                                              const char *word, uint64_t id)

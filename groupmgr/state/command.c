@@ -70,7 +70,7 @@ static const struct field guest_version[] = {
 
 static const struct field *const fields_of[COMMAND_KIND_END] = {
 #define COMMAND(kind, name, handler, double_run, fields, ...) [COMMAND_##kind] = (fields),
-#include "groupmgr/commands.def"
+#include "groupmgr/state/commands.def"
 };
 /* clang-format on */
 

@@ -6,7 +6,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_INDEXES_H
 #define HOLDFAST_GROUPMGR_STATE_INDEXES_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 struct cluster;
 

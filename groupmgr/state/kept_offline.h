@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_KEPT_OFFLINE_H
 #define HOLDFAST_GROUPMGR_STATE_KEPT_OFFLINE_H
 
-#include "groupmgr/cluster_stop.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/record.h"
 
 /* Update `kept_offline` for a command that takes `r` offline, before the desired state changes. */

@@ -285,7 +285,7 @@ const struct command_info *command_info(enum command_kind k)
     static const struct command_info table[COMMAND_KIND_END] = {
         {.name = "?"},
 #define COMMAND(kind, text, handler, double_run, fields, ...) {.name = (text), __VA_ARGS__},
-#include "groupmgr/commands.def"
+#include "groupmgr/state/commands.def"
     };
     return &table[k < COMMAND_KIND_END ? k : COMMAND_NONE];
 }

@@ -1,11 +1,11 @@
 #include "groupmgr/state/predicates.h"
 
-#include "groupmgr/alternatives.h"
-#include "groupmgr/double_run.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/set_state.h"
+#include "groupmgr/state/placement/tracked_check.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/double_run.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "groupmgr/state/settings/attribute_store.h"
-#include "groupmgr/tracked_check.h"
 
 bool node_is_quarantined(const struct node_record *n)
 {

@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_PREDICATES_H
 #define HOLDFAST_GROUPMGR_STATE_PREDICATES_H
 
-#include "groupmgr/locks.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/locks.h"
 
 /* True if the resource may be running, even in part: it is Online or pending. */
 static inline bool resource_runs(const struct resource_record *r)

@@ -12,7 +12,7 @@
 #include "base/invariant.h"
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
 #include "groupmgr/state/timer.h"
 
 #define uthash_malloc(size) xmalloc(size)
@@ -162,13 +162,13 @@ struct resource_record {
     bool waits; /* The start was given up, since a provider would not start. The start is planned
                  * again once a provider starts. */
     unsigned state_path_count;
-    char **state_paths; /* See groupmgr/state_paths.h. */
+    char **state_paths; /* See groupmgr/state/snapshot/state_paths.h. */
     char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
     uint64_t last_run;  /* See resource_last_run_number(). */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct role *role;           /* role.h; NULL unless it takes part in steps. */
-    struct held_guest *held;     /* groupmgr/held_guest.h; NULL unless it is a held guest. */
+    struct held_guest *held;     /* groupmgr/state/resources/held_guest.h; NULL unless it is a held guest. */
     struct guest_use *guest_use; /* guest_use.h; NULL unless a driver has reported it. */
     struct timer restart, retry, unlock;
     uint64_t unlock_at_ms;    /* The first deadline of its locks; 0: none. */

@@ -3,13 +3,13 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "groupmgr/networks.h"
 #include "groupmgr/state/access/authorship.h"
 #include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/nodes/networks.h"
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/placement/refused_nodes.h"

@@ -24,9 +24,9 @@
 #include <stdio.h>
 
 #include "base/error.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/address.h"
 #include "node/calls/handlers.h"
 #include "node/calls/server/server.h"

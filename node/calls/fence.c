@@ -15,7 +15,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/state/nodes/fence_device.h"
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 #include "node/calls/handlers.h"
 #include "node/calls/server/deferred.h"
 #include "node/calls/server/permissions.h"

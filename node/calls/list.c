@@ -11,7 +11,7 @@
 #include "base/format/scan.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/msgpack.h"
 #include "node/calls/server/permissions.h"
 #include "node/calls/server/server.h"

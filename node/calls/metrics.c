@@ -5,7 +5,7 @@
 #include "base/histogram.h"
 #include "base/version.h"
 #include "consensus/consensus.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/calls/handlers.h"
 #include "node/calls/list.h"
 #include "node/calls/server/server.h"

@@ -7,9 +7,9 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/management.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/message.h"
 #include "node/calls/handlers.h"
 #include "node/calls/server/deferred.h"
@@ -123,7 +123,7 @@ static struct scope resources_to_start(const struct cluster *c, const struct com
     return s;
 }
 
-/* In a release or an adoption services run unmanaged on purpose: groupmgr/management.h decides. */
+/* In a release or an adoption services run unmanaged on purpose: groupmgr/state/management.h decides. */
 static struct scope resources_of_command(const struct cluster *c, const struct command *cmd)
 {
     bool starts = cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE ||

@@ -2,8 +2,8 @@
 
 #include <sys/param.h>
 
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/disk_fencing.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/ports.h"
 #include "node/checks/standby_check.h"

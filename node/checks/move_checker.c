@@ -5,7 +5,7 @@
 
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/move_check.h"
+#include "groupmgr/state/placement/move_check.h"
 #include "net/housekeeping.h"
 #include "net/message.h"
 #include "node/peers/inquiry.h"

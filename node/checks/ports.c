@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/format/probe_parse.h"
-#include "groupmgr/networks.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/nodes/networks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/address.h"
 #include "net/socket.h"
 #include "node/checks/standby_check.h"

@@ -9,9 +9,9 @@
 
 #include "base/digest.h"
 #include "base/memory.h"
-#include "groupmgr/alternatives.h"
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"
 #include "resources/os/file_hashes.h"

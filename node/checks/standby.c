@@ -12,7 +12,7 @@
 #include "base/format/scan.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/alternatives.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "net/housekeeping.h"
 #include "node/checks/coverage.h"
 #include "node/checks/files/comparer.h"

@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/move_check.h"
+#include "groupmgr/state/placement/move_check.h"
 #include "net/rpc/rpc.h"
 #include "node/checks/standby_private.h"
 #include "node/replica/replica.h"

@@ -9,8 +9,8 @@
 
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/management.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/msgpack.h"
 #include "node/checks/standby_private.h"
 #include "node/host/config/config.h"

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "resources/schema/given_address_routes.h"
 
 static struct ip_address to_ip_address(const struct given_address *given)

@@ -6,7 +6,7 @@
 
 #include <net/ethernet.h>
 
-#include "groupmgr/networks.h"
+#include "groupmgr/state/nodes/networks.h"
 
 /* One socket for each family serves all adapters. Each is -1 until it is first needed. */
 struct link_sockets {

@@ -5,9 +5,9 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
-#include "groupmgr/alternatives.h"
 #include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "net/housekeeping.h"
 #include "node/network/neighbour_probe.h"
 #include "node/replica/replica.h"

@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/msgpack.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/lib/draft_network.h"

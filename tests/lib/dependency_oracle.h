@@ -3,9 +3,9 @@
 #ifndef HOLDFAST_TESTS_LIB_DEPENDENCY_ORACLE_H
 #define HOLDFAST_TESTS_LIB_DEPENDENCY_ORACLE_H
 
-#include "groupmgr/group_dependencies.h"
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/sets.h"
 
 enum { LAST_STARTS_MAX = 64 };
 

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 
 /* The memory of a command. Numbers stand for the UUID and the MAC address. */
 struct guest_draft {

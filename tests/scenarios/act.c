@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/move_check.h"
-#include "groupmgr/tracked_check.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/move_check.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "tests/lib/draft_network.h"
 #include "tests/scenarios/object.h"
 #include "tests/scenarios/order.h"

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "tests/scenarios/stage.h"
 
 enum { REPORTS_MAX = 512 };

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "groupmgr/cluster_stop.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "tests/scenarios/act.h"
 
 static void record(struct stage *s, const char *word, const struct group *g, uint64_t number)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "groupmgr/unmanaged.h"
+#include "groupmgr/state/resources/unmanaged.h"
 #include "tests/scenarios/act.h"
 #include "tests/scenarios/object.h"
 #include "tests/scenarios/order.h"

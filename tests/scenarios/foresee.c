@@ -3,8 +3,8 @@
  * with another command, or with a fault, before everything has fallen due. */
 #include <string.h>
 
-#include "groupmgr/move_check.h"
 #include "groupmgr/rehearse.h"
+#include "groupmgr/state/placement/move_check.h"
 #include "tests/scenarios/stage.h"
 #include "tests/unit/groupmgr/tree.h"
 

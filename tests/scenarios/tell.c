@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "tests/scenarios/object.h"
 
 const char *state_name(enum object_kind kind, uint32_t state)

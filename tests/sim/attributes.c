@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 
 static unsigned one_to(struct rng *r, unsigned most)
 {

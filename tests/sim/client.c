@@ -15,8 +15,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "groupmgr/management.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/daemon.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/choice.h"

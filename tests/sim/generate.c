@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/management.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/management.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/dependencies.h"
 #include "tests/sim/keys.h"

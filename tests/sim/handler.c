@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/os/vm_pause.h"
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
 #include "node/daemon.h"
 #include "resources/guardian/guardian.h"
 #include "resources/monitor/life.h"

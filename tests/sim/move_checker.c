@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "groupmgr/move_check.h"
+#include "groupmgr/state/placement/move_check.h"
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
 #include "tests/sim/sim.h"

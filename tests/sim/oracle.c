@@ -28,16 +28,16 @@
  *   online then is.
  *
  * A frozen process counts as stopped unless it has SelfFencing. excuse.c lists the exemptions. */
-#include "tests/sim/oracle.h"
 #include "groupmgr/check.h"
-#include "groupmgr/management.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/clock.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "tests/sim/attributes.h"
 #include "tests/sim/dependencies.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
+#include "tests/sim/oracle.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
 #include "tests/sim/command.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"

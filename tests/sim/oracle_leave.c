@@ -2,7 +2,7 @@
  * next one goes on with its life, and takes that back. */
 #include <string.h>
 
-#include "groupmgr/next_stop.h"
+#include "groupmgr/state/next_stop.h"
 #include "node/daemon_private.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"

@@ -6,14 +6,14 @@
  * and never changes it. It does not age in a gap of the stamps, and unfinished work keeps it. */
 #include <inttypes.h>
 
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/management.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/clock.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/resources/lock_list.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/planned_stops.h"

@@ -3,9 +3,9 @@
  * unless a resource of it is locked offline: then the group may have nothing to start. */
 #include <inttypes.h>
 
-#include "groupmgr/locks.h"
 #include "groupmgr/state/level.h"
 #include "groupmgr/state/resources/lock_list.h"
+#include "groupmgr/state/resources/locks.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 
 #include "base/error.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/planned_stops.h"

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "groupmgr/alternatives.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/daemon.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"

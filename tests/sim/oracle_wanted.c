@@ -6,15 +6,15 @@
 #include <string.h>
 #include <strings.h>
 
-#include "groupmgr/alternatives.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/placement/tracked_check.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/role.h"
-#include "groupmgr/tracked_check.h"
+#include "groupmgr/state/resources/sets.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/oracle.h"
 

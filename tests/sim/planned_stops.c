@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/sets.h"
 #include "tests/sim/sim.h"
 
 /* An accepted call without the flag that ignores locks. */

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "groupmgr/unmanaged.h"
+#include "groupmgr/state/resources/unmanaged.h"
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/executor.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "groupmgr/groupmgr.h"
-#include "groupmgr/management.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/management.h"
 #include "tests/sim/keys.h"
 
 /* The optional features of a history. struct profile (sim.h) explains most of them. Others add:

@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/attributes.h"
-#include "groupmgr/management.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/sets/steps.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/daemon.h"
 #include "tests/sim/choice.h"
 #include "tests/sim/excuse.h"

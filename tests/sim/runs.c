@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/state_paths.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/sets.h"
 

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_SIM_RUNS_H
 #define HOLDFAST_SIM_RUNS_H
 
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "resources/driver/handler/handler.h"
 #include "tests/sim/sim.h"
 

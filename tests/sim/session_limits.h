@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "groupmgr/names.h"
+#include "groupmgr/state/names.h"
 
 _Static_assert(SESSIONS_MAX > 0 && SESSION_IDLE_MS_MIN > 0 && CALL_MS_MAX > 0,
                "each macro must hide a constant");

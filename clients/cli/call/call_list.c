@@ -1,6 +1,6 @@
 
 #include "clients/cli/call/call.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 
 static int read_list_page(struct cli *cli, const struct list_call *l, bool sets, const char *after,
                           const struct value **ret)

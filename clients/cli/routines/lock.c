@@ -3,7 +3,7 @@
  * permitted to lock its own resource, so nothing else is read for a service.
  *
  * The command begins only under a lock whose purpose is known and holds. A lock never comes back
- * once it has ended (groupmgr/locks.h), so an answer for its id proves that it has lasted, however
+ * once it has ended (groupmgr/state/resources/locks.h), so an answer for its id proves that it has lasted, however
  * long the cluster was silent before. */
 #include <errno.h>
 #include <inttypes.h>
@@ -23,7 +23,7 @@
 #include "clients/cli/call/exit_status.h"
 #include "clients/cli/output/locks.h"
 #include "clients/cli/output/output.h"
-#include "groupmgr/locks.h"
+#include "groupmgr/state/resources/locks.h"
 
 enum {
     HOLD_MS = 30000, /* Lock duration; outlasts a leader election or a daemon restart. */

@@ -6,8 +6,8 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/cli/output/output.h"
-#include "groupmgr/networks.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/nodes/networks.h"
 
 enum { OFFER_WAIT_MS = 3000, POLL_MS = 50 };
 

@@ -6,7 +6,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/common/last_copy.h"
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 static void tell_awaited_lock(struct cli *cli)
 {

@@ -6,7 +6,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/connect.h"
 #include "clients/cli/output/output.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/names.h"
 #include "net/client/client.h"
 
 /* If --follow has several addresses and gets no event for this long, it checks its node. */

@@ -8,7 +8,7 @@
 #include "clients/cli/call/access_option.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
-#include "groupmgr/access.h"
+#include "groupmgr/state/access/access.h"
 #include "net/auth/join_token.h"
 #include "net/auth/proof.h"
 

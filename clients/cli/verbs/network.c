@@ -2,7 +2,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/setup/networks.h"
-#include "groupmgr/networks.h"
+#include "groupmgr/state/nodes/networks.h"
 
 static const char *format_cidr(struct arena *a, const struct value *v)
 {

@@ -5,7 +5,7 @@
 #include "clients/clusapi/answer.h"
 #include "clients/clusapi/listing.h"
 #include "clients/clusapi/resource_type.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 
 #include <ClusAPI.h>
 

@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "clients/common/copy_scores.h"
 #include "clients/routines/roll/private.h"
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 enum {
     POLL_MS = 50,

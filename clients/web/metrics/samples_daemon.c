@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "clients/web/metrics/exposition.h"
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 static const double MS_A_SECOND = 1000;
 

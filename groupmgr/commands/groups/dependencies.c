@@ -2,14 +2,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/resources/expression.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 

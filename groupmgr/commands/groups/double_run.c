@@ -1,17 +1,17 @@
-#include "groupmgr/double_run.h"
+#include "groupmgr/state/resources/double_run.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/disk_fencing.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/dependency.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 #include "groupmgr/state/resources/resource_claim.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/property.h"
 
@@ -377,7 +377,7 @@ struct rule {
 #define NO_RESOURCES .ask = NULL
 static const struct rule rules[COMMAND_KIND_END] = {
 #define COMMAND(kind, name, handler, double_run, ...) [COMMAND_##kind] = {double_run},
-#include "groupmgr/commands.def"
+#include "groupmgr/state/commands.def"
 };
 
 /* Get how many bytes of `text` fit into an error message, without splitting a UTF-8 character. */

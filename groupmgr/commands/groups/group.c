@@ -12,6 +12,7 @@
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/placement/decision.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
@@ -20,7 +21,6 @@
 #include "groupmgr/state/settings/property.h"
 #include "groupmgr/state/settings/settings_text.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/tracked_check.h"
 
 static void preferred_set(const struct cluster *c, struct group *g, const struct name_list *owners)
 {

@@ -1,4 +1,4 @@
-/* The commands for guests whose definition the cluster holds: groupmgr/held_guest.h. */
+/* The commands for guests whose definition the cluster holds: groupmgr/state/resources/held_guest.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -6,17 +6,17 @@
 #include "groupmgr/commands/groups/persistent.h"
 #include "groupmgr/commands/groups/resource.h"
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/double_run.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/management.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/state/kept_offline.h"
+#include "groupmgr/state/management.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/guest_store.h"
+#include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/settings/property.h"
 #include "groupmgr/state/transition.h"

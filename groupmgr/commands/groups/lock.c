@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/double_run.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/placement/move_check.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/promotion.h"
 
 /* Get clone instance `i` of `r`; NULL after the last. An uncloned `r` is its own only instance. */
 static struct resource_record *resource_instance_at(const struct resource_record *r, unsigned i)

@@ -4,9 +4,7 @@
  * wait is queued. */
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/limited_operator.h"
 #include "groupmgr/rules/calls/locked_offline.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/calls/queue.h"
@@ -22,14 +20,16 @@
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
+#include "groupmgr/state/access/limited_operator.h"
 #include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/kept_offline.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/tracked_check.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 enum {
     ONLINE_FLAGS = GROUP_ONLINE_IGNORE_RESOURCE_STATUS | GROUP_ONLINE_SYNCHRONOUS |

@@ -1,10 +1,10 @@
 #include "groupmgr/commands/groups/promotions.h"
 
-#include "groupmgr/attributes.h"
 #include "groupmgr/commands/groups/set_commands.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/rules/sets/steps.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/continuation.h"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/commands/groups/promotions.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/calls/locking.h"
@@ -14,6 +13,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/type_index.h"
 #include "groupmgr/state/settings/changed.h"

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locking.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
 

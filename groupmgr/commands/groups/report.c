@@ -10,7 +10,6 @@
 
 #include "groupmgr/commands/groups/resource.h"
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/held_guest.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/cluster_maintenance.h"
@@ -29,6 +28,7 @@
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/guest_use.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "groupmgr/state/transition.h"
 
 enum { REPORT_TEXT_BYTES_MAX = 1024 }; /* Longer texts of handlers are cut. */

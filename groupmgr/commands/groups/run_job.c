@@ -1,11 +1,11 @@
 /* RESOURCE_RUN: asks the driver of a timer to run its job now. */
 #include "base/timer_unit.h"
-#include "groupmgr/attributes.h"
 #include "groupmgr/commands/handlers.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/job_runs.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/transition.h"
 
 uint32_t apply_resource_run(struct cluster *c, const struct command *cmd, struct reply *reply)

@@ -6,11 +6,11 @@
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/state/event.h"
 #include "groupmgr/state/nodes/fence_device.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/tiebreaker.h"
 
 static void record_device_change(struct cluster *c, const char *name)
 {

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/commands/nodes/node_life.h"
 #include "groupmgr/rules/placement/dead_port.h"
@@ -14,6 +13,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/alternatives.h"
 
 static uint32_t interface_list_check(const struct cluster *c, const struct interface_list *list,
                                      struct reply *reply)

@@ -11,7 +11,6 @@
 #include "groupmgr/liveness/log_lag.h"
 #include "groupmgr/liveness/lost_lease_cause.h"
 #include "groupmgr/liveness/quarantine.h"
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/recovery/cold_start.h"
@@ -26,10 +25,11 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/session.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* --------------------------------------------------------------------- up */
 

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "groupmgr/promotion.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
 static bool is_outdated_attribute(const struct attribute *a)

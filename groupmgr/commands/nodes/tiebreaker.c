@@ -1,4 +1,4 @@
-/* Sets, replaces and deletes the setting of the tiebreaker (groupmgr/tiebreaker.h). */
+/* Sets, replaces and deletes the setting of the tiebreaker (groupmgr/state/nodes/tiebreaker.h). */
 #include <stdlib.h>
 #include <string.h>
 

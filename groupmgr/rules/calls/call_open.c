@@ -3,7 +3,7 @@
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/calls/stop_proof.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 
 /* Limit on undecided API calls per group. Calls that change nothing could otherwise pile up while
  * the group waits, for example for fencing. */

@@ -7,9 +7,9 @@
 #include "groupmgr/rules/calls/stop_proof.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/sets.h"
 
 void outcome_set_result(struct cluster *c, struct outcome_record *record,
                         enum outcome_result result, uint32_t code)

@@ -15,7 +15,7 @@
 #ifndef HOLDFAST_GROUPMGR_RULES_CALL_OUTCOME_H
 #define HOLDFAST_GROUPMGR_RULES_CALL_OUTCOME_H
 
-#include "groupmgr/outcomes.h"
+#include "groupmgr/state/outcomes.h"
 #include "groupmgr/state/record.h"
 
 /* Process the current command's events from position `first`, and decide the results of API calls

@@ -1,12 +1,12 @@
 /* Checks whether a group has reached the state that a call has requested, or may still reach it. */
 #include "base/usability.h"
-#include "groupmgr/alternatives.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/set_operation.h"
-#include "groupmgr/set_state.h"
 #include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/set_state.h"
 
 bool group_is_on_requested_node(const struct outcome *o)
 {

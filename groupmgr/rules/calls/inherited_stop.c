@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/locks.h"
-#include "groupmgr/next_stop.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/next_stop.h"
+#include "groupmgr/state/resources/locks.h"
 
 bool stop_uses_provider_instructions(const struct resource_record *r)
 {

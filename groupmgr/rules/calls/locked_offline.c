@@ -1,15 +1,15 @@
 #include "groupmgr/rules/calls/locked_offline.h"
 
-#include "groupmgr/cluster_stop.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/failure.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 void locked_offline_begin(struct cluster *c, struct resource_record *r)
 {

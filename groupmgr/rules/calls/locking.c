@@ -2,12 +2,12 @@
 
 #include <stdlib.h>
 
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/calls/locked_offline.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/transition.h"
 
 static void record_lock_change(struct cluster *c, struct resource_record *r, enum cause cause,

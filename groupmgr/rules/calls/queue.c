@@ -23,7 +23,7 @@
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* A command that runs the queue more often than this is taken to go round in a circle. */
 enum { ENDLESS_RUNS = 1000 };

@@ -1,11 +1,11 @@
 #include "groupmgr/rules/calls/stop_proof.h"
 
 #include "base/proplist.h"
-#include "groupmgr/double_run.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/double_run.h"
 
 /* Return whether `given` may hold a stop instruction for `r`. Instructions are keyed by a resource
  * type or its alias. The state does not know aliases, so every unknown name counts as a match. */

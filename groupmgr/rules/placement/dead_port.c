@@ -10,7 +10,7 @@
 #include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/resources/guest_use.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 enum {
     /* Approximate time for a node to detect a dead switch port: node/peers/paths/reachability.h. */

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/placement/preempt.h"
@@ -13,7 +12,8 @@
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/veto.h"
 
 static bool anti_affinity_is_enforced(const struct cluster *c, const struct group_record *g)
 {

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/placement.h"
@@ -12,11 +11,12 @@
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/sets/slots.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/transition.h"
 
 /* ----------------------------------------------------------------- groups */

@@ -10,7 +10,7 @@
 
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/record.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Continue the drains and failbacks that may have waited for `g`. group_settle() calls this. */
 void drain_progress(struct cluster *c, struct group_record *g);

@@ -1,7 +1,5 @@
 #include "groupmgr/rules/placement/failback.h"
 
-#include "groupmgr/alternatives.h"
-#include "groupmgr/group_dependencies.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/placement/give_way.h"
 #include "groupmgr/rules/placement/placement.h"
@@ -11,10 +9,12 @@
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Delay before a due failback is tried again. A failback cannot begin while the group is busy or
  * locked, or while too many groups are moving. Normally it begins as soon as that obstacle is gone.

@@ -5,15 +5,15 @@
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/affinity.h"
 #include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/settings/attribute_store.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 static unsigned count_conflicts_on(const struct group_record *g, const struct node_record *n)
 {

@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_GROUPMGR_RULES_MEMORY_RESERVE_H
 #define HOLDFAST_GROUPMGR_RULES_MEMORY_RESERVE_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 /* Call `found` for each such group of `lost`. A group that no node could take for other reasons
  * than memory is left out. */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/held_guest.h"
 #include "groupmgr/rules/calls/call_watch.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/outcome.h"
@@ -17,6 +16,7 @@
 #include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "groupmgr/state/transition.h"
 
 /* ------------------------------------------------------------- what moves */

@@ -1,5 +1,5 @@
 /* Lets a planned move wait for the check of its target, and acts on the result.
- * groupmgr/move_check.h describes the protocol. */
+ * groupmgr/state/placement/move_check.h describes the protocol. */
 #ifndef HOLDFAST_GROUPMGR_RULES_MOVE_CHECK_H
 #define HOLDFAST_GROUPMGR_RULES_MOVE_CHECK_H
 

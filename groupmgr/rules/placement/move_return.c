@@ -9,7 +9,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 bool move_is_planned(const struct operation *op)
 {

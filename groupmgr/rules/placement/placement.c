@@ -2,11 +2,9 @@
 
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/rules/placement/drain.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/scores.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/affinity.h"
@@ -14,11 +12,13 @@
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/placement/guest_memory.h"
 #include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/tracked_check.h"
 
 /* ----------------------------------------------------------- single nodes */
 

@@ -14,7 +14,7 @@
 #define HOLDFAST_GROUPMGR_RULES_PREEMPT_H
 
 #include "groupmgr/state/record.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Limits on the number of groups that wait for capacity promised by preemption. They all start in
  * the command that reports the last preempted group's stop, so the queue works in small batches.

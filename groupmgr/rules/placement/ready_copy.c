@@ -2,8 +2,6 @@
 
 #include <sys/param.h>
 
-#include "groupmgr/alternatives.h"
-#include "groupmgr/claim.h"
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
@@ -12,8 +10,10 @@
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tried_nodes.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/claim.h"
 #include "groupmgr/state/resources/dependency.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Time for which a clone instance must run after a failure before it counts as stable. */
 enum { PROOF_MS = 3000 };

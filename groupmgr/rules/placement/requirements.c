@@ -4,21 +4,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/attributes.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/placement/displace.h"
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/tracked_check.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 enum { BUSY_RETRY_MS = 1000 };
 

@@ -2,11 +2,11 @@
 #include <stdlib.h>
 
 #include "base/timer_unit.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/networks.h"
 #include "groupmgr/rules/providers.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/nodes/networks.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/sets.h"
 
 bool resource_is_timer(const struct resource *r)
 {

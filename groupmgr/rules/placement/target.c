@@ -1,16 +1,16 @@
 #include "groupmgr/rules/placement/target.h"
 
-#include "groupmgr/alternatives.h"
-#include "groupmgr/attributes.h"
 #include "groupmgr/rules/manual_starts.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/election.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/placement/guest_memory.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
-#include "groupmgr/tracked_check.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/veto.h"
 
 /* COMPAT(level 4): a reply blames the disk for a stalled log, although a firewall can stall it,
  * too. The reply to a queued start names the owner without a sentence. */

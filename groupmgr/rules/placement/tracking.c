@@ -11,12 +11,12 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/tracked_check.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 enum {
     BUSY_RETRY_MS = 200,

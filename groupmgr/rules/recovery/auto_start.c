@@ -15,7 +15,7 @@
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 enum { BUSY_RETRY_MS = 1000 };
 

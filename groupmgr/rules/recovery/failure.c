@@ -25,7 +25,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* ---------------------------------------------------------------- windows */
 

@@ -1,9 +1,9 @@
 #include "groupmgr/rules/recovery/lost_disk.h"
 
-#include "groupmgr/double_run.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/transition.h"
 
 bool disks_need_fencing(const struct node_record *n)

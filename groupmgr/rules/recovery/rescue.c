@@ -21,7 +21,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Return whether `g` has stopped for a provider that is on its way back, as in a restart. */
 static bool awaits_return_of_provider(const struct group_record *g)

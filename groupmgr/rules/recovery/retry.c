@@ -3,16 +3,16 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "groupmgr/disk_fencing.h"
-#include "groupmgr/locks.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/disk_fencing.h"
+#include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/resources/role.h"
-#include "groupmgr/tracked_check.h"
 
 enum {
     EARLY_RETRY_MS_MIN = 5000,

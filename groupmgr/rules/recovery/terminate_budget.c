@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "groupmgr/double_run.h"
 #include "groupmgr/rules/recovery/lost_disk.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/transition.h"
 
 /* Clear the budget of resources that did not run when their node died. Afterwards, only the

@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/outcomes.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/dependents.h"
 #include "groupmgr/rules/placement/failback.h"
@@ -12,10 +10,12 @@
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/rules/sets/steps.h"
 #include "groupmgr/rules/transfer.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/compat_wake.h"
+#include "groupmgr/state/outcomes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Get clone instance `i` of a Promotion in a set, or else the resource itself; NULL after the
  * last. */

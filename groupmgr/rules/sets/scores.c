@@ -1,12 +1,12 @@
 #include "groupmgr/rules/sets/scores.h"
 
-#include "groupmgr/double_run.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/sets/last_primary.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/resources/double_run.h"
+#include "groupmgr/state/veto.h"
 
 /* The election of a primary waits for a restarting clone instance only if the instance's
  * RestartDelay is at most this long. */

@@ -6,10 +6,10 @@
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/transfer.h"
 #include "groupmgr/rules/wanted_state.h"
-#include "groupmgr/set_state.h"
 #include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "groupmgr/state/transition.h"
 
 /* ------------------------------------------------ the members' operations */

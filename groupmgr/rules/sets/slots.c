@@ -11,15 +11,15 @@
 #include "groupmgr/rules/sets/scores.h"
 #include "groupmgr/rules/sets/set_operation.h"
 #include "groupmgr/rules/transfer.h"
-#include "groupmgr/set_state.h"
 #include "groupmgr/state/access/preemption_ban.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
 #include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "groupmgr/state/transition.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 
 /* Bounds on the delay before a failed set member is tried again. The minimum keeps failing members
  * from replacing each other in a tight loop; the maximum suits brief faults (retry.h). */

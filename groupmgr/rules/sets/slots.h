@@ -1,4 +1,4 @@
-/* Decides which members of a group set run (groupmgr/sets.h).
+/* Decides which members of a group set run (groupmgr/state/resources/sets.h).
  *
  * A set has Copies slots. A member with a slot is treated like any group: it starts, waits in the
  * queue and is restarted. A spare is stopped, and keeps its desired state for later. A member loses

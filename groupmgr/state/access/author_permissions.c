@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "base/format/shell_quote.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/access/operated_groups.h"
+#include "groupmgr/state/resources/sets.h"
 
 /* The combined effect of all access entries that match a caller. */
 struct entry_sum {

@@ -1,6 +1,6 @@
 #include "groupmgr/state/access/preemption_ban.h"
 
-#include "groupmgr/limited_operator.h"
+#include "groupmgr/state/access/limited_operator.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"

@@ -6,7 +6,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_GUEST_LINKS_H
 #define HOLDFAST_GROUPMGR_STATE_GUEST_LINKS_H
 
-#include "groupmgr/networks.h"
+#include "groupmgr/state/nodes/networks.h"
 
 /* An attribute's name is this prefix and the name of the device. */
 #define LINK_ATTRIBUTE_PREFIX "holdfast-link-"

@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_IP_ADDRESS_H
 #define HOLDFAST_GROUPMGR_STATE_IP_ADDRESS_H
 
-#include "groupmgr/networks.h"
+#include "groupmgr/state/nodes/networks.h"
 
 /* Parse the HOST of "HOST:PORT" as an IP address; false if HOST is a name. */
 bool ip_parse_host(const char *text, struct ip_address *ret);

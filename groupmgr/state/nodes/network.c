@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/state/event.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/settings/common_property.h"
 #include "groupmgr/state/settings/registry_store.h"
 

@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "base/guid.h"
-#include "groupmgr/alternatives.h"
-#include "groupmgr/group_dependencies.h"
 #include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/guest_links.h"
 #include "groupmgr/state/nodes/network.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/alternatives.h"
 
 unsigned cluster_network_count(const struct cluster *c)
 {

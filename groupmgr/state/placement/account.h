@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 #include "base/memory.h"
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 #ifndef uthash_malloc
 #define uthash_malloc(size) xmalloc(size)

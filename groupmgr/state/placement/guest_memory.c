@@ -4,11 +4,11 @@
 #include <sys/param.h>
 
 #include "base/format/scan.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/held_guest.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/resources/guest_use.h"
+#include "groupmgr/state/resources/held_guest.h"
 
 static uint32_t resource_guest_mib(const struct resource *r)
 {

@@ -8,7 +8,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_GUEST_MEMORY_H
 #define HOLDFAST_GROUPMGR_STATE_GUEST_MEMORY_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 /* This is not "memory", for which administrators choose units of their own. */
 #define GUEST_MEMORY_QUANTITY "guest-memory-mib"

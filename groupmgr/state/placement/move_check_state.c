@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/sets.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/resources/sets.h"
 
 enum { REASONS_BYTES_MAX = 4096 }; /* Reasons that begin beyond this length are left out. */
 

@@ -1,9 +1,9 @@
-/* Stores the progress of a group's check before a move (groupmgr/move_check.h). */
+/* Stores the progress of a group's check before a move (groupmgr/state/placement/move_check.h). */
 #ifndef HOLDFAST_GROUPMGR_STATE_MOVE_CHECK_STATE_H
 #define HOLDFAST_GROUPMGR_STATE_MOVE_CHECK_STATE_H
 
-#include "groupmgr/move_check.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/placement/move_check.h"
 #include "groupmgr/state/record.h"
 
 /* Lasts as long as the operation. After it has failed a drain, it lasts until the next move. */

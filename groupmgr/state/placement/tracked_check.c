@@ -1,13 +1,13 @@
-#include "groupmgr/tracked_check.h"
-#include "groupmgr/alternatives.h"
+#include "groupmgr/state/placement/tracked_check.h"
+#include "groupmgr/state/resources/alternatives.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/format/scan.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/settings/attribute_store.h"
 
 const struct group *cluster_group_with_conditions_at(const struct cluster *c, unsigned at)

@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "groupmgr/locks.h"
 #include "groupmgr/state/placement/capacity.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/locks.h"
 
 /* -------------------------------------------------------- sums by priority */
 

@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "groupmgr/management.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/names.h"
 #include "groupmgr/state/placement/account.h"
 
 struct cluster;

@@ -1,5 +1,5 @@
-#include "groupmgr/alternatives.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/sets.h"
 
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/predicates.h"

@@ -1,10 +1,10 @@
 #include "groupmgr/state/resources/continuation.h"
 
-#include "groupmgr/claim.h"
-#include "groupmgr/promotion.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/claim.h"
+#include "groupmgr/state/resources/promotion.h"
 
 void clear_continue_flag(struct cluster *c, struct resource_record *r)
 {

@@ -1,7 +1,7 @@
 #include "groupmgr/state/resources/dependency.h"
 
-#include "groupmgr/alternatives.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/expression.h"
 
 bool resource_dependencies_hold(const struct resource_record *r,

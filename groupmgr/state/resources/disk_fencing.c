@@ -1,4 +1,4 @@
-#include "groupmgr/disk_fencing.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 
 #include <string.h>
 

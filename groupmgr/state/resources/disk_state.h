@@ -1,10 +1,10 @@
-/* Maintains a resource's disk fencing state. The queries are in groupmgr/disk_fencing.h. */
+/* Maintains a resource's disk fencing state. The queries are in groupmgr/state/resources/disk_fencing.h. */
 #ifndef HOLDFAST_GROUPMGR_STATE_DISK_STATE_H
 #define HOLDFAST_GROUPMGR_STATE_DISK_STATE_H
 
-#include "groupmgr/disk_fencing.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 
 /* Give the group of `r` a tag for its SCSI reservation keys, if needed. Call when `r` joins it. */
 void disk_assign_group_tag(struct cluster *c, const struct resource_record *r);

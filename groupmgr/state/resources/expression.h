@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/value.h"
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 enum { EXPRESSION_NESTING_MAX = 64 }; /* Brackets within brackets. */
 

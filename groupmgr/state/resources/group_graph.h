@@ -3,10 +3,10 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_GROUP_GRAPH_H
 #define HOLDFAST_GROUPMGR_STATE_GROUP_GRAPH_H
 
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/sets.h"
 
 /* Return whether `g`, or its set, depends on a group or has a dependent group. */
 static inline bool group_has_dependency_links(const struct group_record *g)

@@ -1,11 +1,11 @@
-/* Stores the definitions of held guests (groupmgr/held_guest.h). The functions that change one call
+/* Stores the definitions of held guests (groupmgr/state/resources/held_guest.h). The functions that change one call
  * digest_touch(). */
 #ifndef HOLDFAST_GROUPMGR_STATE_GUEST_STORE_H
 #define HOLDFAST_GROUPMGR_STATE_GUEST_STORE_H
 
-#include "groupmgr/held_guest.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/held_guest.h"
 
 /* Check the form and the limits of `facts`. Returns 0, or a code with the reason in `reply`. */
 uint32_t guest_facts_check(const struct guest_facts *facts, struct reply *reply);

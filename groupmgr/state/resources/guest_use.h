@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_GUEST_USE_H
 #define HOLDFAST_GROUPMGR_STATE_GUEST_USE_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 struct field_reader;
 struct field_writer;

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/timer_unit.h"
-#include "groupmgr/locks.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/settings/attribute_store.h"
 #include "groupmgr/state/transition.h"
 

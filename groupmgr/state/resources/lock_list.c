@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/access/authorship.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/compat_wake.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/group_graph.h"
+#include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/transition.h"
 
 const char *lock_holder_name(enum lock_holder holder)

@@ -1,10 +1,10 @@
-/* Stores the locks of a resource (groupmgr/locks.h), the oldest first. */
+/* Stores the locks of a resource (groupmgr/state/resources/locks.h), the oldest first. */
 #ifndef HOLDFAST_GROUPMGR_STATE_LOCK_LIST_H
 #define HOLDFAST_GROUPMGR_STATE_LOCK_LIST_H
 
-#include "groupmgr/locks.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/locks.h"
 
 /* Find the lock with this id; NULL: none. Valid until the locks of `r` change. */
 struct resource_lock *lock_find(const struct resource *r, uint64_t id);

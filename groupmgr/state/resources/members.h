@@ -1,10 +1,10 @@
-/* Creates, names and removes the members of group sets (groupmgr/sets.h). Private to groupmgr. */
+/* Creates, names and removes the members of group sets (groupmgr/state/resources/sets.h). Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_MEMBERS_H
 #define HOLDFAST_GROUPMGR_STATE_MEMBERS_H
 
-#include "groupmgr/sets.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/sets.h"
 
 /* Walk all sets, and then all other groups. Start with NULL; NULL is the end. */
 struct group_record *next_set_or_group(const struct cluster *c, const struct group_record *after);

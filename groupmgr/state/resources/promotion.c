@@ -1,8 +1,8 @@
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 
 #include <stdio.h>
 
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/resources/role.h"
 
 bool resource_is_promotion(const struct resource *r)

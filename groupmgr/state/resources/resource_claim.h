@@ -2,8 +2,8 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCE_CLAIM_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCE_CLAIM_H
 
-#include "groupmgr/claim.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/claim.h"
 
 /* Get the disk, address, VM or unit that the properties in `list` give a resource of `type`; false
  * if `list` lacks that property. `list` need not be validated yet. */

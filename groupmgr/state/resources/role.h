@@ -1,12 +1,12 @@
-/* The stored state of promotions and of the actions on clone instances (groupmgr/promotion.h).
+/* The stored state of promotions and of the actions on clone instances (groupmgr/state/resources/promotion.h).
  * rules/sets/steps.h and rules/sets/election.h act on this state. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ROLE_H
 #define HOLDFAST_GROUPMGR_STATE_ROLE_H
 
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 
 /* Flags of a copy for clone notifications. The argument is an enum step_list. */
 #define ROLE_LISTED(list) (0x1u << (list))        /* The copy is in `list` (up to STEP_SLAVE). */

@@ -1,4 +1,4 @@
-#include "groupmgr/set_state.h"
+#include "groupmgr/state/resources/set_state.h"
 
 #include "groupmgr/state/predicates.h"
 

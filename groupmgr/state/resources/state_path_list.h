@@ -4,7 +4,7 @@
 
 #include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
-#include "groupmgr/state_paths.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 
 void state_paths_add(const struct cluster *c, struct resource_record *r);
 /* Update the remembered StatePath values after `r` has left the state `from`. */

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/sets.h"
 #include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/sets.h"
 
 enum { CAPACITY_MIN = 8 };
 

@@ -1,10 +1,10 @@
-/* Stores the written attributes (groupmgr/attributes.h). A NULL node stands for the cluster. No
+/* Stores the written attributes (groupmgr/state/placement/attributes.h). A NULL node stands for the cluster. No
  * function here runs a rule. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ATTRIBUTE_STORE_H
 #define HOLDFAST_GROUPMGR_STATE_ATTRIBUTE_STORE_H
 
-#include "groupmgr/attributes.h"
 #include "groupmgr/state/fields.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/record.h"
 
 const struct attribute *attribute_find(const struct cluster *c, const struct node_record *n,

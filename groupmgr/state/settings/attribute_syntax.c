@@ -1,7 +1,7 @@
 /* Parses node attributes and conditions on them. Needs no cluster state. */
 #include <string.h>
 
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 
 size_t attribute_name_length(const char *text)
 {

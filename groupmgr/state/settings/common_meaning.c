@@ -1,8 +1,8 @@
 /* Descriptions and units of the common properties. Plain data, as in common_table.c. */
 
-#include "groupmgr/properties.h"
 #include "groupmgr/state/record.h"
-#include "groupmgr/unmanaged.h"
+#include "groupmgr/state/resources/unmanaged.h"
+#include "groupmgr/state/settings/properties.h"
 
 #define PLAIN \
     {         \

@@ -5,9 +5,9 @@
 
 #include "base/array.h"
 #include "base/format/probe_parse.h"
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/resources/unmanaged.h"
 #include "groupmgr/state/settings/common_property.h"
-#include "groupmgr/unmanaged.h"
 
 /* ------------------------------------------------------------- validators */
 

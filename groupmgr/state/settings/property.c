@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/promotion.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/settings/common_property.h"
 
 /* Return whether the text has the length that `p` says and, in a MULTI_SZ, no empty string. */

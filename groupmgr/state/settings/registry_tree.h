@@ -7,7 +7,7 @@
 #define HOLDFAST_GROUPMGR_STATE_REGISTRY_TREE_H
 
 #include "base/text.h"
-#include "groupmgr/registry.h"
+#include "groupmgr/state/registry.h"
 
 struct registry_totals {
     uint64_t entries, bytes;

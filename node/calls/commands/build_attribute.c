@@ -2,7 +2,7 @@
 
 #include "base/error.h"
 #include "base/secret.h"
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "node/calls/commands/build.h"
 #include "node/calls/server/server.h"
 #include "node/replica/replica.h"

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "groupmgr/locks.h"
+#include "groupmgr/state/resources/locks.h"
 #include "node/calls/commands/build.h"
 #include "node/calls/server/server.h"
 #include "node/status/views/locks.h"

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "base/timer_unit.h"
 #include "groupmgr/state/level.h"
-#include "groupmgr/tracked_check.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "node/calls/commands/build.h"
 #include "node/calls/server/server.h"
 #include "node/network/floating_ports.h"

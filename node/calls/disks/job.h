@@ -11,7 +11,7 @@
 #ifndef HOLDFAST_NODE_CALLS_DISKS_JOB_H
 #define HOLDFAST_NODE_CALLS_DISKS_JOB_H
 
-#include "groupmgr/disk_fencing.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 #include "node/calls/disks/disks.h"
 #include "node/calls/server/deferred.h"
 #include "resources/schema/disk_step.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "groupmgr/disk_fencing.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 #include "net/msgpack.h"
 #include "node/calls/disks/disks.h"
 #include "node/calls/server/server.h"

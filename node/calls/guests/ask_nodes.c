@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "node/calls/handlers.h"
 #include "node/calls/server/server.h"
 #include "node/peers/inquiry.h"

@@ -8,7 +8,7 @@
 #ifndef HOLDFAST_NODE_CALLS_GUESTS_CALL_H
 #define HOLDFAST_NODE_CALLS_GUESTS_CALL_H
 
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "node/calls/guests/ask_nodes.h"
 #include "node/calls/server/deferred.h"
 #include "node/calls/server/server.h"

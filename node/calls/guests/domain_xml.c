@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/format/xml.h"
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 
 #define SPACE " \t\r\n"
 

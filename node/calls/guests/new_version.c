@@ -1,7 +1,7 @@
 #include "node/calls/guests/new_version.h"
 
 #include "base/error.h"
-#include "groupmgr/alternatives.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "node/calls/guests/domain_xml.h"
 #include "node/services/types/guest_secrets.h"
 #include "resources/driver/protocol.h"

@@ -7,8 +7,8 @@
 
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/held_guest.h"
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "net/housekeeping.h"
 #include "node/checks/standby_check.h"
 #include "node/host/config/config.h"

@@ -1,4 +1,4 @@
-/* Decides when this node runs the driver's task "sync" for a held guest (groupmgr/held_guest.h).
+/* Decides when this node runs the driver's task "sync" for a held guest (groupmgr/state/resources/held_guest.h).
  * That task hands in libvirt's edits, defines the guest on its owner, and undefines it elsewhere.
  *
  * A task runs at once when the state gives this node something to do, above all when a new owner

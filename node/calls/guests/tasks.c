@@ -4,7 +4,7 @@
 #include <utlist.h>
 
 #include "base/memory.h"
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "net/msgpack.h"
 #include "node/checks/standby_check.h"
 #include "node/replica/replica.h"

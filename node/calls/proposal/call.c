@@ -5,7 +5,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/networks.h"
+#include "groupmgr/state/nodes/networks.h"
 #include "net/message.h"
 #include "node/calls/proposal/view.h"
 #include "node/calls/server/deferred.h"

@@ -5,7 +5,7 @@
 #include "base/format/sanitize.h"
 #include "base/format/toml_string.h"
 #include "base/format/wrap.h"
-#include "groupmgr/properties.h"
+#include "groupmgr/state/settings/properties.h"
 
 #define CHECK_INTERVAL "10s"
 

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 #include "net/msgpack.h"
 #include "node/calls/server/server.h"
 #include "node/host/config/config.h"

@@ -4,7 +4,7 @@
 
 #include "base/secret.h"
 #include "base/text.h"
-#include "groupmgr/properties.h"
+#include "groupmgr/state/settings/properties.h"
 #include "resources/schema/types.h"
 
 #define PROGRAM_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_./+-"

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "consensus/consensus.h"
-#include "groupmgr/limited_operator.h"
+#include "groupmgr/state/access/limited_operator.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/calls/server/connection.h"
 #include "node/calls/server/server.h"

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-#include "groupmgr/access.h"
+#include "groupmgr/state/access/access.h"
 
 enum { SIGHTINGS_MAX = 1024 }; /* When full, the caller idle longest is replaced. */
 

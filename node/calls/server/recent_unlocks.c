@@ -1,6 +1,6 @@
 #include "node/calls/server/recent_unlocks.h"
 
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 
 void recent_unlocks_record(struct recent_unlocks *u, const struct cluster *c,
                            const struct command *cmd, const struct reply *reply)

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "base/value.h"
-#include "groupmgr/access.h"
+#include "groupmgr/state/access/access.h"
 #include "net/rpc/rpc.h"
 
 struct api;

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/calls/server/connection.h"
 #include "node/calls/server/deferred.h"
 #include "node/calls/server/limits.h"

@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_NODE_CALLS_SERVER_SERVICE_CALLER_H
 #define HOLDFAST_NODE_CALLS_SERVER_SERVICE_CALLER_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 #include "node/calls/server/request.h"
 #include "node/calls/server/work_queue.h"
 

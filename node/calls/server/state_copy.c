@@ -1,7 +1,7 @@
 #include "node/calls/server/state_copy.h"
 
 #include "base/os/fork_snapshot.h"
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "net/msgpack.h"
 #include "node/replica/replica.h"
 

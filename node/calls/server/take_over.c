@@ -8,7 +8,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/message.h"
 #include "node/calls/server/deferred.h"
 #include "node/calls/server/server.h"

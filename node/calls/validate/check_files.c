@@ -1,7 +1,7 @@
 /* Compares this node afresh with the files that the owners' starts have used
  * (node/checks/files/comparer.h). An operator has asked, so one look counts. */
 #include "base/format/shell_quote.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/calls/validate/inspection.h"
 #include "node/checks/files/comparer.h"
 #include "node/checks/files/survey_terms.h"

@@ -5,8 +5,8 @@
 
 #include "base/format/shell_quote.h"
 #include "base/text.h"
-#include "groupmgr/alternatives.h"
-#include "groupmgr/networks.h"
+#include "groupmgr/state/nodes/networks.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "node/calls/validate/inspection.h"
 #include "node/calls/validate/probe.h"
 #include "node/host/config/config.h"

@@ -3,9 +3,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "groupmgr/management.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/calls/validate/inspection.h"
 #include "node/checks/standby_check.h"
 #include "node/services/executor/executor.h"

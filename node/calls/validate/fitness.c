@@ -9,8 +9,8 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "groupmgr/networks.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/nodes/networks.h"
 #include "net/auth/proof.h"
 #include "net/client/client.h"
 #include "net/msgpack.h"

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/format/duration.h"
 #include "consensus/consensus.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
 #include "node/services/types/disk_settings.h"

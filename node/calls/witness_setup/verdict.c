@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/format/shell_quote.h"
-#include "groupmgr/claim.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/claim.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/quorum/membership/disk_witness.h"
 #include "node/status/views/pair.h"
 #include "resources/guardian/cleanup/mount_table.h"

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/rpc/rpc.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/files/survey_queue.h"

@@ -4,8 +4,8 @@
 
 #include "base/digest.h"
 #include "base/text.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/standby_check.h"
 #include "node/services/types/groups_together.h"

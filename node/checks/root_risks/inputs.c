@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "base/secret.h"
 #include "base/text.h"
-#include "groupmgr/alternatives.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "node/services/executor/stop_timeouts.h"
 #include "resources/schema/types.h"
 

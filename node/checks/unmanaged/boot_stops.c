@@ -7,8 +7,8 @@
 
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/management.h"
-#include "groupmgr/unmanaged.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/unmanaged.h"
 #include "node/checks/standby_check.h"
 #include "node/host/background_file.h"
 #include "node/host/config/config.h"

@@ -5,7 +5,7 @@
 #include "base/format/shell_quote.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/unmanaged.h"
+#include "groupmgr/state/resources/unmanaged.h"
 #include "node/checks/unmanaged/probes_private.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/peers/relay/relay.h"

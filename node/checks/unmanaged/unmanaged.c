@@ -6,8 +6,8 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "groupmgr/alternatives.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/sets.h"
 
 bool resource_is_active(const struct resource *r)
 {

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/networks.h"
+#include "groupmgr/state/nodes/networks.h"
 #include "net/source_address.h"
 #include "node/host/identity/own_id.h"
 #include "node/host/peers_file.h"

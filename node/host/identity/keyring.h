@@ -1,6 +1,6 @@
 /* This node's own key, and the keys by which it knows the other nodes.
  *
- * The state lists the keys (groupmgr/access.h). But a daemon that starts has no state until it has
+ * The state lists the keys (groupmgr/state/access/access.h). But a daemon that starts has no state until it has
  * talked to the others. So the keyring keeps a copy of the list, and whether the cluster is
  * secured, in DATA/keys/ (key_store.h). The copy only moves forward: it takes a list from the
  * state, or from a known node, only if that list is newer.

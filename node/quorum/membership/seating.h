@@ -14,7 +14,7 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_SEATING_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_SEATING_H
 
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 #include "node/quorum/membership/voters.h"
 
 /* This node's knowledge of the tiebreaker. */

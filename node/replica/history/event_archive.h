@@ -4,7 +4,7 @@
 #define HOLDFAST_NODE_REPLICA_HISTORY_EVENT_ARCHIVE_H
 
 #include "base/value.h"
-#include "groupmgr/events.h"
+#include "groupmgr/state/events.h"
 
 /* The oldest events are dropped, a block at a time, when either limit is exceeded. */
 enum { ARCHIVE_EVENTS_MAX = 32768, ARCHIVE_BYTES_MAX = 8 << 20, ARCHIVE_BLOCK_EVENTS = 256 };

@@ -3,8 +3,8 @@
  * A group enters a summary with an event that has a root cause: a request, a node's loss, a
  * failure. Its later events belong there, too, until the group reaches its desired state or another
  * root cause takes the group over. */
-#include "groupmgr/set_state.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/set_state.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/replica/history/event_reason.h"
 #include "node/replica/history/fold.h"
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/replica/history/event_reason.h"
 #include "node/replica/history/fold.h"
 #include "node/replica/history/text.h"

@@ -1,10 +1,10 @@
-/* Runs the ordered actions and OCF notifications of clone instances (groupmgr/promotion.h). Like
+/* Runs the ordered actions and OCF notifications of clone instances (groupmgr/state/resources/promotion.h). Like
  * the rest of the executor this is level-triggered: the monitor process remembers the last
  * notification of each instance. */
 #include <string.h>
 
-#include "groupmgr/management.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "node/services/executor/executor_private.h"
 #include "node/services/types/copy_meta.h"
 #include "resources/schema/types.h"

@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "node/services/executor/executor_private.h"
 
 /* ---------------------------------------------------- what the monitor reports */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/memory.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "node/services/executor/executor_private.h"
 
 static bool is_resource_in_list(const struct resource *r, const struct resource **list)

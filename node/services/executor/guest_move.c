@@ -1,8 +1,8 @@
 #include "node/services/executor/guest_move.h"
 
 #include "base/proplist.h"
-#include "groupmgr/held_guest.h"
-#include "groupmgr/move_check.h"
+#include "groupmgr/state/placement/move_check.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "node/services/executor/stop_timeouts.h"
 #include "resources/schema/given_vm.h"
 #include "resources/schema/types.h"

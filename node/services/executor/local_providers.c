@@ -1,6 +1,6 @@
 /* Handles dependencies between local groups, using resource states that are not yet replicated. */
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/services/executor/executor_private.h"
 
 /* Get the next related group that this node owns from `w`, skipping order-only dependencies. */

@@ -3,12 +3,12 @@
 
 #include "base/bytes.h"
 #include "base/proplist.h"
-#include "groupmgr/disk_fencing.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/held_guest.h"
-#include "groupmgr/management.h"
-#include "groupmgr/next_stop.h"
-#include "groupmgr/state_paths.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/next_stop.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/disk_fencing.h"
+#include "groupmgr/state/resources/held_guest.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "net/address.h"
 #include "net/message.h"
 #include "node/services/executor/executor_private.h"
@@ -95,7 +95,7 @@ void executor_tell_instructions(struct executor *x, struct local *l, const struc
     monitor_instruct(x->monitor, r->id, &order);
 }
 
-/* Get the list of groupmgr/state_paths.h as an array, which borrows `items`. */
+/* Get the list of groupmgr/state/snapshot/state_paths.h as an array, which borrows `items`. */
 static struct value state_paths_of(const struct resource *r, struct value items[STATE_PATHS_MAX])
 {
     struct value list = {.type = VALUE_ARRAY, .items = items};

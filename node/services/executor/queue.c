@@ -13,9 +13,9 @@
 
 #include "base/array.h"
 #include "base/memory.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/services/executor/executor_private.h"
 
 #ifndef LOOKS_A_TURN /* Reconcile passes per loop iteration; the simulation uses fewer. */

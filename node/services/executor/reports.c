@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "base/memory.h"
-#include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "node/peers/relay/relay.h"
 #include "node/services/executor/executor_private.h"
 

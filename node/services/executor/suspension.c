@@ -5,10 +5,10 @@
 
 #include "base/digest.h"
 #include "base/memory.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/level.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/services/executor/executor_private.h"
 #include "node/services/executor/stop_timeouts.h"
 

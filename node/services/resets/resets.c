@@ -2,9 +2,9 @@
 #include <sys/param.h>
 
 #include "base/memory.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/next_stop.h"
 #include "groupmgr/state/indexes.h"
+#include "groupmgr/state/next_stop.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/executor.h"
 #include "node/services/resets/private.h"

@@ -10,7 +10,7 @@
 #ifndef HOLDFAST_NODE_SERVICES_TRACKING_DAMPING_H
 #define HOLDFAST_NODE_SERVICES_TRACKING_DAMPING_H
 
-#include "groupmgr/tracked_check.h"
+#include "groupmgr/state/placement/tracked_check.h"
 
 enum {
     DAMPING_HOLD_MS_MIN = 5000,

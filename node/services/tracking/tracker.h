@@ -1,5 +1,5 @@
 /* Runs the tracked checks of the groups that this node may own, and keeps the node's attributes
- * equal to their damped results (groupmgr/tracked_check.h, damping.h).
+ * equal to their damped results (groupmgr/state/placement/tracked_check.h, damping.h).
  *
  * Each check has one lasting process (resources/tracked_check.h), so the daemon forks nothing for a
  * single check. An attribute is written when it differs from the result, so a lost write is

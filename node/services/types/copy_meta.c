@@ -1,7 +1,7 @@
 #include "node/services/types/copy_meta.h"
 
 #include "base/text.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 
 const char *format_clone_meta_attributes(struct copy_meta m, struct arena *a)
 {

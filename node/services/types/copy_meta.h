@@ -3,7 +3,7 @@
 #define HOLDFAST_NODE_SERVICES_TYPES_COPY_META_H
 
 #include "base/value.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 
 /* Format the clone meta attributes (`meta` of struct copy_terms), allocated in the arena. */
 const char *format_clone_meta_attributes(struct copy_meta m, struct arena *a);

@@ -1,7 +1,7 @@
 #include "node/services/types/disk_settings.h"
 
 #include "base/mount_options.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 
 enum { PROVIDERS_SEEN_MAX = 200 };
 

@@ -1,9 +1,9 @@
-/* What the settings of a resource say about its storage. Unlike groupmgr/disk_fencing.h, this also
+/* What the settings of a resource say about its storage. Unlike groupmgr/state/resources/disk_fencing.h, this also
  * covers OCF agents and resources that do not exist yet (resource_draft.h). Pure. */
 #ifndef HOLDFAST_NODE_SERVICES_TYPES_DISK_SETTINGS_H
 #define HOLDFAST_NODE_SERVICES_TYPES_DISK_SETTINGS_H
 
-#include "groupmgr/disk_fencing.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 
 /* Return whether resources of `type` mount or activate storage. */
 bool disk_type_uses_storage(const char *type);

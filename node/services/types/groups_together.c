@@ -1,7 +1,7 @@
 #include "node/services/types/groups_together.h"
 
 #include "base/text.h"
-#include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 
 static void add_group_once(struct groups_together *all, const struct group *g)
 {

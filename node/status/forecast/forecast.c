@@ -3,8 +3,8 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "groupmgr/group_dependencies.h"
 #include "groupmgr/state/indexes.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/placement/guest_memory.h"
 #include "node/status/views/parts.h"
 

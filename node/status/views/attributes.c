@@ -5,8 +5,8 @@
 
 #include "base/format/scan.h"
 #include "base/secret.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/tracked_check.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "node/services/types/redact.h"
 #include "node/status/views/parts.h"
 

@@ -1,10 +1,10 @@
 #include "node/status/views/copy_metrics.h"
 
 #include "base/array.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/set_state.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "node/status/views/view_role.h"
 
 /* A metric with more samples than this is omitted: each would be a time series on each node. */

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "groupmgr/alternatives.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "node/services/types/disk_settings.h"
 
 /* How many disks of a group are searched for one that must wait for fencing, and so delays the

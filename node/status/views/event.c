@@ -1,7 +1,7 @@
 /* Events, as the API shows them. */
 #include <string.h>
 
-#include "groupmgr/double_run.h"
+#include "groupmgr/state/resources/double_run.h"
 #include "node/replica/history/event_reason.h"
 #include "node/replica/history/stories.h"
 #include "node/status/views/parts.h"

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "groupmgr/limited_operator.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/access/limited_operator.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/status/views/views.h"
 
 static void write_provider_groups(const struct group *g, struct sink *s)

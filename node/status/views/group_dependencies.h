@@ -3,7 +3,7 @@
 #define HOLDFAST_NODE_STATUS_VIEWS_GROUP_DEPENDENCIES_H
 
 #include "base/value.h"
-#include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 
 /* Write the fields "providers", "dependents" and "awaited_dependent", if the group has any. */
 void view_dependencies(const struct group *g, struct sink *s);

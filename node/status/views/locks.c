@@ -5,9 +5,9 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/sets.h"
 #include "groupmgr/state/indexes.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/status/views/parts.h"
 
 static const char *get_lock_holder_name(const struct resource_lock *lock)

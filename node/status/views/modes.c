@@ -6,8 +6,8 @@
 #include "base/format/json.h"
 #include "base/proplist_text.h"
 #include "base/text.h"
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/management.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/management.h"
 #include "node/status/views/parts.h"
 
 static struct mode describe_stopped_cluster(const struct cluster_stop *stop, struct arena *a)

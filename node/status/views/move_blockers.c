@@ -3,12 +3,12 @@
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "base/format/shell_quote.h"
-#include "groupmgr/alternatives.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/locks.h"
-#include "groupmgr/move_check.h"
 #include "groupmgr/rehearse.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/move_check.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/status/views/locks.h"
 
 enum { NODES_SHOWN_MAX = 4 };

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/attributes.h"
-#include "groupmgr/tracked_check.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/tracked_check.h"
+#include "groupmgr/state/veto.h"
 #include "node/status/views/parts.h"
 
 enum { STEPS_MAX = 64 };

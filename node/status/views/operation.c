@@ -2,7 +2,7 @@
  * automatic operations, and API calls whose outcome has expired. A group's last
  * event with an operation's id marks the operation's end: see group_update_state(). */
 #include "base/error.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/status/views/parts.h"
 
 /* Get the number of the last group event that belongs to `operation`; 0: none. An operation's id is

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/checks/files/file_findings.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/standby_check.h"

@@ -1,8 +1,8 @@
 /* Groups and their operations, as the API shows them. */
 #include "base/array.h"
-#include "groupmgr/double_run.h"
-#include "groupmgr/limited_operator.h"
-#include "groupmgr/set_state.h"
+#include "groupmgr/state/access/limited_operator.h"
+#include "groupmgr/state/resources/double_run.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "node/services/executor/suspension.h"
 #include "node/status/views/attributes.h"
 #include "node/status/views/disk_verdict.h"

@@ -8,8 +8,8 @@
 #include "base/copy_report.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/resources/sets.h"
 
 static bool resource_is_promotable_instance(const struct resource *r)
 {

@@ -1,9 +1,9 @@
 /* Shows the promotion role, score and pending action of clone instances ("copies",
- * groupmgr/promotion.h), and their replication status (base/copy_report.h). */
+ * groupmgr/state/resources/promotion.h), and their replication status (base/copy_report.h). */
 #ifndef HOLDFAST_NODE_STATUS_VIEWS_VIEW_ROLE_H
 #define HOLDFAST_NODE_STATUS_VIEWS_VIEW_ROLE_H
 
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "node/status/views/views.h"
 
 /* Get a number from the replication status of an Online, promotable clone instance; else 0. */

@@ -1,6 +1,6 @@
 #include "node/status/views/view_set.h"
 
-#include "groupmgr/double_run.h"
+#include "groupmgr/state/resources/double_run.h"
 #include "node/status/views/parts.h"
 #include "node/status/views/view_role.h"
 

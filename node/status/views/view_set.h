@@ -2,7 +2,7 @@
 #ifndef HOLDFAST_NODE_STATUS_VIEWS_VIEW_SET_H
 #define HOLDFAST_NODE_STATUS_VIEWS_VIEW_SET_H
 
-#include "groupmgr/set_state.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "node/status/views/views.h"
 
 /* Write the extra fields of a group set or of one of its members; a plain group has none. */

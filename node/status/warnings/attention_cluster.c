@@ -1,8 +1,8 @@
 /* Health warnings for the cluster as a whole: quorum, voters and settings. */
 #include "base/format/scan.h"
 #include "base/format/shell_quote.h"
-#include "groupmgr/management.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "node/quorum/membership/disk_witness.h"
 #include "node/status/views/modes.h"
 #include "node/status/warnings/attention_private.h"

@@ -2,7 +2,7 @@
 #include "base/error.h"
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/parts.h"
 #include "node/status/warnings/attention_private.h"

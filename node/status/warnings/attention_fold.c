@@ -9,7 +9,7 @@
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/status/warnings/attention_private.h"
 
 static const struct group_rule *const rules[] = {

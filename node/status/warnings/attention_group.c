@@ -1,9 +1,9 @@
 /* Health warnings for groups that wait, or do not run as desired, but have not failed. */
 #include "base/format/shell_quote.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/promotion.h"
-#include "groupmgr/set_state.h"
-#include "groupmgr/tracked_check.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/placement/tracked_check.h"
+#include "groupmgr/state/resources/promotion.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/disk_verdict.h"
 #include "node/status/views/group_dependencies.h"

@@ -6,7 +6,7 @@
 
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "node/checks/guest_summaries.h"
 #include "node/status/warnings/attention_private.h"
 

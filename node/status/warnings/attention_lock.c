@@ -1,8 +1,8 @@
 /* Health warnings for a resource lock that lasts long or is abandoned, and for a drain that waits
  * for one. */
 #include "base/format/shell_quote.h"
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/locks.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/resources/locks.h"
 #include "node/status/views/locks.h"
 #include "node/status/warnings/attention_private.h"
 

@@ -1,8 +1,8 @@
 /* Health warnings for group sets (clones) that run too few instances, run against their desired
  * state, or have replication problems. */
 #include "base/format/shell_quote.h"
-#include "groupmgr/attributes.h"
-#include "groupmgr/set_state.h"
+#include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/resources/set_state.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/parts.h"
 #include "node/status/views/view_role.h"

@@ -7,9 +7,9 @@
 
 #include "base/format/duration.h"
 #include "base/format/shell_quote.h"
-#include "groupmgr/alternatives.h"
-#include "groupmgr/cluster_stop.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/checks/check_results.h"
 #include "node/checks/drift.h"
 #include "node/checks/files/file_findings.h"

@@ -2,7 +2,7 @@
  * actions that fix the problem. */
 #include <ctype.h>
 
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/parts.h"
 #include "node/status/warnings/attention_private.h"

@@ -1,5 +1,5 @@
-/* Health warnings for the tracked checks of groups: groupmgr/tracked_check.h. */
-#include "groupmgr/tracked_check.h"
+/* Health warnings for the tracked checks of groups: groupmgr/state/placement/tracked_check.h. */
+#include "groupmgr/state/placement/tracked_check.h"
 #include "node/status/views/attributes.h"
 #include "node/status/warnings/attention_private.h"
 

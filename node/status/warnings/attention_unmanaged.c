@@ -1,6 +1,6 @@
 /* Warns of services that run outside the cluster's control (node/checks/unmanaged/unmanaged.h). */
 #include "base/format/shell_quote.h"
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/status/warnings/attention_private.h"
 

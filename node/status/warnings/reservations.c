@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
-#include "groupmgr/alternatives.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "node/checks/files/file_findings.h"
 #include "node/checks/standby_check.h"
 

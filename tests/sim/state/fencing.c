@@ -1,5 +1,5 @@
 /* A model of the leader's fencing, and of devices that are slow and sometimes fail. */
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
 #include "node/quorum/fencing/fence_devices.h"
 #include "tests/sim/choice.h"
 #include "tests/sim/state/state.h"

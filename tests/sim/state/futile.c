@@ -3,9 +3,9 @@
  * only changes how often a call is made. */
 #include <string.h>
 
-#include "groupmgr/locks.h"
 #include "groupmgr/rules/placement/placement.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
 

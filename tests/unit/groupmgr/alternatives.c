@@ -1,5 +1,5 @@
 /* Alternatives under random changes. tests/scenarios/alternatives-*.txt have the single rules. */
-#include "groupmgr/alternatives.h"
+#include "groupmgr/state/resources/alternatives.h"
 
 #include "tests/unit/groupmgr/throw.h"
 #include "tests/unit/groupmgr/tree.h"

@@ -1,6 +1,6 @@
 /* Attributes and conditions; and random histories of Requires, tracked checks, GivesWay and
  * displacement. */
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +8,8 @@
 #include "groupmgr/rules/placement/displace.h"
 #include "groupmgr/rules/placement/placement.h"
 #include "groupmgr/state/placement/affinity.h"
+#include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/predicates.h"
-#include "groupmgr/tracked_check.h"
 #include "tests/lib/draft.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"

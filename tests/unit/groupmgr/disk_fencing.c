@@ -1,5 +1,5 @@
 /* Reservation keys, and the lock for tests and releases. tests/scenarios/disk-* have the waits. */
-#include "groupmgr/disk_fencing.h"
+#include "groupmgr/state/resources/disk_fencing.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* What may still run on a lost node blocks each command that could double it. */
-#include "groupmgr/double_run.h"
+#include "groupmgr/state/resources/double_run.h"
 
 #include <string.h>
 
-#include "groupmgr/claim.h"
 #include "groupmgr/early_check.h"
+#include "groupmgr/state/resources/claim.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "groupmgr/outcomes.h"
+#include "groupmgr/state/outcomes.h"
 #include "tests/lib/dependency_oracle.h"
 #include "tests/unit/groupmgr/throw.h"
 #include "tests/unit/groupmgr/tree.h"

@@ -1,7 +1,7 @@
 /* A start knows whether the cluster has had its address until a moment ago. */
 #include <string.h>
 
-#include "groupmgr/state_paths.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "tests/unit/groupmgr/world.h"
 
 static struct world w;

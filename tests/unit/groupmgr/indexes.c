@@ -1,7 +1,7 @@
 /* The resources by type, and the groups by node. cluster_check() verifies the index after each
  * command of every test; these cases show its order. */
 #include "groupmgr/state/indexes.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/msgpack.h"
 #include "tests/unit/groupmgr/world.h"
 

@@ -1,7 +1,7 @@
 /* Online, offline and move of whole groups. */
 #include <string.h>
 
-#include "groupmgr/locks.h"
+#include "groupmgr/state/resources/locks.h"
 #include "tests/unit/groupmgr/world.h"
 
 #define PLOT "A B C; db: disk app>disk; idle: x; empty"

@@ -1,6 +1,6 @@
 /* Resources that go to another group. */
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/promotion.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 

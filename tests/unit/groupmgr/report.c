@@ -1,5 +1,5 @@
 /* Which reports count. */
-#include "groupmgr/locks.h"
+#include "groupmgr/state/resources/locks.h"
 #include "tests/unit/groupmgr/world.h"
 
 static void starting(struct world *w, struct report *report, struct command *cmd)

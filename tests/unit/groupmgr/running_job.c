@@ -1,6 +1,6 @@
 /* Drains and queued moves that wait for the runs of timers. */
-#include "groupmgr/locks.h"
-#include "groupmgr/next_stop.h"
+#include "groupmgr/state/next_stop.h"
+#include "groupmgr/state/resources/locks.h"
 #include "tests/unit/groupmgr/world.h"
 
 static void add_timer(struct world *w, const char *name, const char *group)

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "base/proplist.h"
-#include "groupmgr/group_dependencies.h"
-#include "groupmgr/next_stop.h"
-#include "groupmgr/sets.h"
+#include "groupmgr/state/next_stop.h"
+#include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/sets.h"
 #include "tests/unit/groupmgr/throw.h"
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"

@@ -1,5 +1,5 @@
 /* The cluster remembers where a guest may have left its memory. */
-#include "groupmgr/state_paths.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 
 #include <string.h>
 

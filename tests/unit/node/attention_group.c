@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "groupmgr/group_dependencies.h"
+#include "groupmgr/state/placement/group_dependencies.h"
 #include "net/msgpack.h"
 #include "node/checks/check_results.h"
 #include "node/checks/files/file_findings.h"

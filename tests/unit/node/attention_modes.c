@@ -6,7 +6,7 @@
 
 #include "api/roll.h"
 #include "base/proplist_text.h"
-#include "groupmgr/cluster_stop.h"
+#include "groupmgr/state/cluster_stop.h"
 #include "tests/unit/node/attention_stage.h"
 
 static struct care t;

@@ -2,7 +2,7 @@
 #include <criterion/criterion.h>
 #include <inttypes.h>
 
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/view_role.h"
 #include "tests/unit/node/attention_stage.h"

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "groupmgr/management.h"
+#include "groupmgr/state/management.h"
 #include "node/quorum/fencing/device_health.h"
 #include "node/quorum/witness/pair/fence_claim_rules.h"
 #include "tests/unit/node/fence_site.h"

@@ -1,7 +1,7 @@
 /* Tests how the daemon reads, completes and masks a guest's XML. */
 #include <criterion/criterion.h>
 
-#include "groupmgr/held_guest.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "node/calls/guests/domain_xml.h"
 #include "node/services/types/guest_secrets.h"
 

@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "groupmgr/veto.h"
+#include "groupmgr/state/veto.h"
 #include "net/loop_timer.h"
 #include "node/quorum/fencing/device_health.h"
 #include "node/quorum/fencing/fence.h"

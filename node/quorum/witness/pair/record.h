@@ -9,7 +9,7 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_RECORD_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_RECORD_H
 
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 #include "node/quorum/witness/pair/round.h"
 
 struct record_file {

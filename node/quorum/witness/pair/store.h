@@ -14,7 +14,7 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 
 struct config;
 struct store;

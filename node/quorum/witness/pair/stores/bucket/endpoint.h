@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 
 struct endpoint {
     bool uses_tls;

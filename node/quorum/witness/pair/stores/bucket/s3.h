@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <time.h>
 
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 
 enum { S3_BODY_BYTES = 4096, S3_WORD_BYTES = 100 };
 

@@ -3,11 +3,11 @@
  *
  * The state machine refuses commands by claims (double_run.h). So a new kind of claim, or another
  * way to compare them, needs a new functional level. */
-#ifndef HOLDFAST_GROUPMGR_CLAIM_H
-#define HOLDFAST_GROUPMGR_CLAIM_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_CLAIM_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_CLAIM_H
 
 #include "base/value.h"
-#include "groupmgr/command.h"
+#include "groupmgr/state/command.h"
 
 enum claim_kind { CLAIM_DISK, CLAIM_VOLUME_GROUP, CLAIM_ADDRESS, CLAIM_GUEST, CLAIM_UNIT };
 

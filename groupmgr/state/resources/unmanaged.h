@@ -6,8 +6,8 @@
  *                          was found where. The report only records an event.
  *
  * Pure. */
-#ifndef HOLDFAST_GROUPMGR_UNMANAGED_H
-#define HOLDFAST_GROUPMGR_UNMANAGED_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_UNMANAGED_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_UNMANAGED_H
 
 #include "groupmgr/groupmgr.h"
 

@@ -3,8 +3,8 @@
  *
  * A key is named by a path with backslashes; "" is the root, which always exists. Names compare
  * without case (ASCII) and keep their spelling. The store does not interpret types or data. */
-#ifndef HOLDFAST_GROUPMGR_REGISTRY_H
-#define HOLDFAST_GROUPMGR_REGISTRY_H
+#ifndef HOLDFAST_GROUPMGR_STATE_REGISTRY_H
+#define HOLDFAST_GROUPMGR_STATE_REGISTRY_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -9,8 +9,8 @@
  * Invariant: an online with ONLINE_AFTER_CLUSTER_STOP undoes no offline but those of the stop. Any
  * other offline finds `seen`, and so flags its resources as `kept_offline`, even if they are
  * already Offline. The online reads these flags in the command that changes the desired states. */
-#ifndef HOLDFAST_GROUPMGR_CLUSTER_STOP_H
-#define HOLDFAST_GROUPMGR_CLUSTER_STOP_H
+#ifndef HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
+#define HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
 
 #include "groupmgr/groupmgr.h"
 

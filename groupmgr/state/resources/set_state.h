@@ -1,8 +1,8 @@
 /* The combined state of a group set or of one of its resources, computed from the members. */
-#ifndef HOLDFAST_GROUPMGR_SET_STATE_H
-#define HOLDFAST_GROUPMGR_SET_STATE_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_SET_STATE_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_SET_STATE_H
 
-#include "groupmgr/sets.h"
+#include "groupmgr/state/resources/sets.h"
 
 struct set_state_summary {
     unsigned online;   /* Members that are Online. */

@@ -11,8 +11,8 @@
  *
  * A limited operator may operate only certain groups. Its level is ACCESS_READ, and its entries
  * list those groups. So code that does not know of such lists grants too little, never too much. */
-#ifndef HOLDFAST_GROUPMGR_ACCESS_H
-#define HOLDFAST_GROUPMGR_ACCESS_H
+#ifndef HOLDFAST_GROUPMGR_STATE_ACCESS_ACCESS_H
+#define HOLDFAST_GROUPMGR_STATE_ACCESS_ACCESS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -11,8 +11,8 @@
  *
  * Any part of the XML may be private. It must not get into events, replies, logs or reports. Pure.
  * All pointers are borrowed until the next command. */
-#ifndef HOLDFAST_GROUPMGR_HELD_GUEST_H
-#define HOLDFAST_GROUPMGR_HELD_GUEST_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_HELD_GUEST_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_HELD_GUEST_H
 
 #include "groupmgr/groupmgr.h"
 

@@ -1,7 +1,7 @@
 /* Disk fencing in the replicated state: how a resource's disk is protected, and what the loss of
  * its node means. Pure queries; rules/recovery/lost_disk.h has the invariants. */
-#ifndef HOLDFAST_GROUPMGR_DISK_FENCING_H
-#define HOLDFAST_GROUPMGR_DISK_FENCING_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_DISK_FENCING_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_DISK_FENCING_H
 
 #include "groupmgr/groupmgr.h"
 

@@ -1,8 +1,8 @@
 /* Limits, states, causes, commands and placement rules of the state machine, as numbers and as
  * names. Numbers are those of the Windows API where it has them. Names are static. Included by
- * groupmgr/objects.h. */
-#ifndef HOLDFAST_GROUPMGR_NAMES_H
-#define HOLDFAST_GROUPMGR_NAMES_H
+ * groupmgr/state/objects.h. */
+#ifndef HOLDFAST_GROUPMGR_STATE_NAMES_H
+#define HOLDFAST_GROUPMGR_STATE_NAMES_H
 
 #include <stdint.h>
 
@@ -305,7 +305,7 @@ bool cause_has_node(enum cause c);
 enum command_kind {
     COMMAND_NONE,
 #define COMMAND(kind, ...) COMMAND_##kind,
-#include "groupmgr/commands.def"
+#include "groupmgr/state/commands.def"
     COMMAND_KIND_END
 };
 const char *command_kind_name(enum command_kind k); /* "group-offline" */

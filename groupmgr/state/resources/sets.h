@@ -7,10 +7,10 @@
  * A member may run only while it has a *slot*, and is a *spare* otherwise: see rules/sets/slots.h.
  *
  * Look-ups by name and id find sets, too. cluster_next_group() yields members, but no sets. */
-#ifndef HOLDFAST_GROUPMGR_SETS_H
-#define HOLDFAST_GROUPMGR_SETS_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_SETS_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_SETS_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 /* First id for set members and their resources. One command creates many of them, so their ids
  * cannot be log indexes. */

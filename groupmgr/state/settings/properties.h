@@ -1,10 +1,10 @@
 /* Common properties, which the state machine knows, as plain data: for code that shows
  * properties or reads what people type. Any thread. */
-#ifndef HOLDFAST_GROUPMGR_PROPERTIES_H
-#define HOLDFAST_GROUPMGR_PROPERTIES_H
+#ifndef HOLDFAST_GROUPMGR_STATE_SETTINGS_PROPERTIES_H
+#define HOLDFAST_GROUPMGR_STATE_SETTINGS_PROPERTIES_H
 
 #include "base/format/units.h"
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 /* Describes a common property: clients set it by name, and its object stores it in a member. */
 struct common_property {

@@ -8,8 +8,8 @@
  *
  * The cluster's own restarts and failovers of another resource with that claim go on: both were
  * desired online while the node was still up, so each may well have a disk or unit of its own. */
-#ifndef HOLDFAST_GROUPMGR_DOUBLE_RUN_H
-#define HOLDFAST_GROUPMGR_DOUBLE_RUN_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_DOUBLE_RUN_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_DOUBLE_RUN_H
 
 #include "groupmgr/groupmgr.h"
 

@@ -3,8 +3,8 @@
  *
  * Names are UTF-8, owned by their object. Times are stamps of commands, in ms of wall-clock time
  * since 1970. A period has its unit in its name. Included by groupmgr.h. */
-#ifndef HOLDFAST_GROUPMGR_OBJECTS_H
-#define HOLDFAST_GROUPMGR_OBJECTS_H
+#ifndef HOLDFAST_GROUPMGR_STATE_OBJECTS_H
+#define HOLDFAST_GROUPMGR_STATE_OBJECTS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -12,8 +12,8 @@
 
 #include "base/disk_guard.h"
 #include "base/text.h" /* NAME_BYTES_MAX: of a node, group, resource or type, in UTF-8. */
-#include "groupmgr/access.h"
-#include "groupmgr/names.h"
+#include "groupmgr/state/access/access.h"
+#include "groupmgr/state/names.h"
 
 /* --------------------------------------------------------------------- why */
 

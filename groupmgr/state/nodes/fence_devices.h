@@ -1,9 +1,9 @@
 /* How nodes are powered off: fence devices, and the fence levels of a node.
  * docs/reference/fencing.md explains what they are for. Included by groupmgr.h. */
-#ifndef HOLDFAST_GROUPMGR_FENCE_DEVICES_H
-#define HOLDFAST_GROUPMGR_FENCE_DEVICES_H
+#ifndef HOLDFAST_GROUPMGR_STATE_NODES_FENCE_DEVICES_H
+#define HOLDFAST_GROUPMGR_STATE_NODES_FENCE_DEVICES_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 struct fence_value {
     char *name, *value;

@@ -1,9 +1,9 @@
 /* Dependencies between groups, for readers of the state. A dependent needs a provider; either may
  * be a set. rules/dependents.h has the rules. */
-#ifndef HOLDFAST_GROUPMGR_GROUP_DEPENDENCIES_H
-#define HOLDFAST_GROUPMGR_GROUP_DEPENDENCIES_H
+#ifndef HOLDFAST_GROUPMGR_STATE_PLACEMENT_GROUP_DEPENDENCIES_H
+#define HOLDFAST_GROUPMGR_STATE_PLACEMENT_GROUP_DEPENDENCIES_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 const char *group_dependency_kind_name(enum group_dependency_kind kind); /* "same-node" */
 

@@ -1,8 +1,8 @@
 /* Events: what has changed, and why. Included by groupmgr.h. */
-#ifndef HOLDFAST_GROUPMGR_EVENTS_H
-#define HOLDFAST_GROUPMGR_EVENTS_H
+#ifndef HOLDFAST_GROUPMGR_STATE_EVENTS_H
+#define HOLDFAST_GROUPMGR_STATE_EVENTS_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 /* One change of one object. Events are also kept and shown in this form. */
 struct event {

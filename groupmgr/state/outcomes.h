@@ -1,10 +1,10 @@
 /* Outcomes: how a client's call finished. The cluster decides this once, and every client reads it.
  * The calls are online, offline and move of a group, online, offline and restart of a resource, and
  * the drain of a node. rules/calls/call_outcome.h has the rules. Included by groupmgr.h. */
-#ifndef HOLDFAST_GROUPMGR_OUTCOMES_H
-#define HOLDFAST_GROUPMGR_OUTCOMES_H
+#ifndef HOLDFAST_GROUPMGR_STATE_OUTCOMES_H
+#define HOLDFAST_GROUPMGR_STATE_OUTCOMES_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 enum {
     OUTCOMES_KEPT = 4096, /* Limit for finished API calls; the oldest is dropped first. */

@@ -1,13 +1,13 @@
 /* Commands, which are proposed, replicated and applied. Included by groupmgr.h. */
-#ifndef HOLDFAST_GROUPMGR_COMMAND_H
-#define HOLDFAST_GROUPMGR_COMMAND_H
+#ifndef HOLDFAST_GROUPMGR_STATE_COMMAND_H
+#define HOLDFAST_GROUPMGR_STATE_COMMAND_H
 
 #include "base/value.h"
-#include "groupmgr/access.h"
-#include "groupmgr/networks.h"
-#include "groupmgr/objects.h"
-#include "groupmgr/registry.h"
-#include "groupmgr/tiebreaker.h"
+#include "groupmgr/state/access/access.h"
+#include "groupmgr/state/nodes/networks.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
+#include "groupmgr/state/objects.h"
+#include "groupmgr/state/registry.h"
 
 /* ------------------------------------------------------------------- flags
  * Numbers are those of the Ex calls of the Windows API. */

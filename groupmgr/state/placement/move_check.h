@@ -13,10 +13,10 @@
  * Invariant: each check ends. The owner reports within a time limit, even if it has learned
  * nothing. An owner that cannot report could not stop the group either, and its loss drops the
  * operation. Each report either begins the stop or rules out one more node. */
-#ifndef HOLDFAST_GROUPMGR_MOVE_CHECK_H
-#define HOLDFAST_GROUPMGR_MOVE_CHECK_H
+#ifndef HOLDFAST_GROUPMGR_STATE_PLACEMENT_MOVE_CHECK_H
+#define HOLDFAST_GROUPMGR_STATE_PLACEMENT_MOVE_CHECK_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 /* The text of REPORT_TARGET_UNFIT, from the names of the resource and the node, and the cause. */
 #define FORMAT_TARGET_UNFIT "%s does not fit on %s: %s"

@@ -5,10 +5,10 @@
  * Names are case-sensitive, as agents expect.
  *
  * `node` is an id, or 0 for the cluster. Results are borrowed until the next command. */
-#ifndef HOLDFAST_GROUPMGR_ATTRIBUTES_H
-#define HOLDFAST_GROUPMGR_ATTRIBUTES_H
+#ifndef HOLDFAST_GROUPMGR_STATE_PLACEMENT_ATTRIBUTES_H
+#define HOLDFAST_GROUPMGR_STATE_PLACEMENT_ATTRIBUTES_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 struct command;
 

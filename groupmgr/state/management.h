@@ -13,8 +13,8 @@
  *   node would be a second instance. A start that was queued or delayed before waits in the queue,
  *   for the client's call or for the end of the adoption.
  * - In both modes, failbacks, retries of failed drains and the spares of sets wait. */
-#ifndef HOLDFAST_GROUPMGR_MANAGEMENT_H
-#define HOLDFAST_GROUPMGR_MANAGEMENT_H
+#ifndef HOLDFAST_GROUPMGR_STATE_MANAGEMENT_H
+#define HOLDFAST_GROUPMGR_STATE_MANAGEMENT_H
 
 #include "groupmgr/groupmgr.h"
 

@@ -7,8 +7,8 @@
  *
  * The possible owners of a set say where it has members, so copies differ only by subnets. Below
  * ALTERNATIVES_LEVEL no resource is an alternative. */
-#ifndef HOLDFAST_GROUPMGR_ALTERNATIVES_H
-#define HOLDFAST_GROUPMGR_ALTERNATIVES_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_ALTERNATIVES_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_ALTERNATIVES_H
 
 #include "groupmgr/groupmgr.h"
 

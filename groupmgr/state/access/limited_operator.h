@@ -1,7 +1,7 @@
 /* What a limited operator (access.h) may do: operate its own groups, without stopping or displacing
  * any other. state/access/preemption_ban.h has the part that a refusal cannot do. */
-#ifndef HOLDFAST_GROUPMGR_LIMITED_OPERATOR_H
-#define HOLDFAST_GROUPMGR_LIMITED_OPERATOR_H
+#ifndef HOLDFAST_GROUPMGR_STATE_ACCESS_LIMITED_OPERATOR_H
+#define HOLDFAST_GROUPMGR_STATE_ACCESS_LIMITED_OPERATOR_H
 
 #include "groupmgr/groupmgr.h"
 

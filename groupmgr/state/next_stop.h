@@ -1,8 +1,8 @@
 /* Finds the API call behind a resource's next stop, so that the owner node can follow the call's
  * stop instructions (such as "save the VM") even if it must stop the resource before the cluster
  * orders that. Pure. */
-#ifndef HOLDFAST_GROUPMGR_NEXT_STOP_H
-#define HOLDFAST_GROUPMGR_NEXT_STOP_H
+#ifndef HOLDFAST_GROUPMGR_STATE_NEXT_STOP_H
+#define HOLDFAST_GROUPMGR_STATE_NEXT_STOP_H
 
 #include "groupmgr/groupmgr.h"
 

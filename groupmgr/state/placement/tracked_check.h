@@ -1,11 +1,11 @@
 /* The tracked check of a group: a check that runs on each possible owner, and chooses the node
  * (docs/reference/checks.md). Each node stores its result as an attribute of the lifetime `reboot`,
  * so the result goes when the node does. rules/placement/tracking.h acts on the results. */
-#ifndef HOLDFAST_GROUPMGR_TRACKED_CHECK_H
-#define HOLDFAST_GROUPMGR_TRACKED_CHECK_H
+#ifndef HOLDFAST_GROUPMGR_STATE_PLACEMENT_TRACKED_CHECK_H
+#define HOLDFAST_GROUPMGR_STATE_PLACEMENT_TRACKED_CHECK_H
 
 #include "base/format/track_values.h"
-#include "groupmgr/attributes.h"
+#include "groupmgr/state/placement/attributes.h"
 
 /* An attribute's name is this prefix and the id of a group or set. */
 #define TRACK_ATTRIBUTE_PREFIX "holdfast-track-"

@@ -3,10 +3,10 @@
  *
  * A network is a subnet. An interface is what one adapter of one node has in one network. Nobody
  * creates or deletes them: a network exists while some member has an interface in it. */
-#ifndef HOLDFAST_GROUPMGR_NETWORKS_H
-#define HOLDFAST_GROUPMGR_NETWORKS_H
+#ifndef HOLDFAST_GROUPMGR_STATE_NODES_NETWORKS_H
+#define HOLDFAST_GROUPMGR_STATE_NODES_NETWORKS_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 enum {
     NODE_INTERFACES_MAX = 32,

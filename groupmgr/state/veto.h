@@ -12,8 +12,8 @@
  *
  * tests/tools/gate-check keeps direct tests of modes, locks and holds out of the rules.
  * tests/tools/veto-table plays the cells, and writes the table in docs/reference/failover.md. */
-#ifndef HOLDFAST_GROUPMGR_VETO_H
-#define HOLDFAST_GROUPMGR_VETO_H
+#ifndef HOLDFAST_GROUPMGR_STATE_VETO_H
+#define HOLDFAST_GROUPMGR_STATE_VETO_H
 
 #include <stdbool.h>
 

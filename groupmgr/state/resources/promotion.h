@@ -10,10 +10,10 @@
  * that listens reports the `pre` notification, then the actions run, then each reports `post`.
  * Until its step allows it, a pending copy or promotion is *held*. A copy that fails or is lost has
  * stopped without a step: the others then get only `post demote` and `post stop`. */
-#ifndef HOLDFAST_GROUPMGR_PROMOTION_H
-#define HOLDFAST_GROUPMGR_PROMOTION_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_PROMOTION_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_PROMOTION_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 #define PROMOTION_TYPE "Promotion"
 #define PROMOTION_OF "Of"

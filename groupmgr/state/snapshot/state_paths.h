@@ -2,8 +2,8 @@
  * while the VM is saved or moves, and only the cluster knows the former values. The next start
  * searches all of them (resources/types/vm/resumption.h). Otherwise the VM would boot, and its old
  * state would be resumed when the property is set back. Pure. */
-#ifndef HOLDFAST_GROUPMGR_STATE_PATHS_H
-#define HOLDFAST_GROUPMGR_STATE_PATHS_H
+#ifndef HOLDFAST_GROUPMGR_STATE_SNAPSHOT_STATE_PATHS_H
+#define HOLDFAST_GROUPMGR_STATE_SNAPSHOT_STATE_PATHS_H
 
 #include "groupmgr/groupmgr.h"
 

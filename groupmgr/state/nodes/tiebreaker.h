@@ -1,8 +1,8 @@
 /* The setting of the tiebreaker: a share, a bucket or the fence devices decide which of two nodes
  * goes on alone. Users know it as a kind of witness. node/quorum/witness/pair/tiebreaker.h has the
  * mechanism; the state machine only stores the setting. Pure. */
-#ifndef HOLDFAST_GROUPMGR_TIEBREAKER_H
-#define HOLDFAST_GROUPMGR_TIEBREAKER_H
+#ifndef HOLDFAST_GROUPMGR_STATE_NODES_TIEBREAKER_H
+#define HOLDFAST_GROUPMGR_STATE_NODES_TIEBREAKER_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -20,10 +20,10 @@
  * - A lock that keeps a resource stopped is *abandoned* if its holder reports that the work has
  *   failed, or if it has `needs_unlock` and reaches its deadline. It then has no deadline, and is a
  *   lock like any other, so no rule needs to know of it. A renewal takes it up again. */
-#ifndef HOLDFAST_GROUPMGR_LOCKS_H
-#define HOLDFAST_GROUPMGR_LOCKS_H
+#ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_LOCKS_H
+#define HOLDFAST_GROUPMGR_STATE_RESOURCES_LOCKS_H
 
-#include "groupmgr/objects.h"
+#include "groupmgr/state/objects.h"
 
 enum {
     LOCKS_PER_HOLDER_MAX = 8, /* Locks that each kind of holder may have on one resource. */
