@@ -201,13 +201,13 @@ RESOURCES  := $(call archive,resources,$(filter-out $(call driver_sources,$(DRIV
 API        := $(call archive,api,$(call sources,api))
 NODE       := $(call archive,node,$(filter-out $(STORE_SOURCES)/%,$(call sources,node)))
 COMMON     := $(call archive,common,$(call sources,clients/common))
-DEFINITION := $(call archive,definition,$(call sources,clients/definition clients/import clients/routines))
+DEFINITION := $(call archive,definition,$(call sources,clients/definition clients/routines))
 CLI        := $(call archive,cli,$(call sources,clients/cli))
 WEB        := $(call archive,web,$(call sources,clients/web))
 # These two are linked whole, because their callers are outside: consensus/ replaces functions that
 # libraft calls, and clients/clusapi/ exports the C API.
 CONSENSUS  := $(call whole,consensus)
-CLUSAPI    := $(call whole,clients/clusapi)
+CLUSAPI    := $(call objects,$(filter-out clients/clusapi/dll/%,$(call sources,clients/clusapi)))
 
 # ---------------------------------------------------------------- programs
 DAEMON      := $(NODE) $(API) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
@@ -349,7 +349,7 @@ help:
 	@echo "windows only ClusAPI.dll, and site only the manual with search, in build/site."
 	@echo "The other targets are in docs/internals/testing.md and docs/internals/benchmarks.md."
 
-include packaging/install.mk $(wildcard clients/*/*.mk)
+include packaging/install.mk $(wildcard clients/*/*/*.mk)
 # The build context of the container image has no tests/.
 TEST_RULES = $(wildcard tests/tests.mk)
 include $(TEST_RULES)

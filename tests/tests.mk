@@ -109,7 +109,7 @@ checks-build: clusters-build units-build simulations-build bench-failover-progra
               $(BUILD)/tests/bench/groupmgr $(BUILD)/tests/bench/ending
 # Every file of the product, for a look at another compiler's warnings.
 objects: $(call objects,$(shell find base net groupmgr consensus resources api node clients \
-    -path clients/faults -prune -o -path clients/dll -prune -o -name '*.c' -print))
+    -path clients/faults -prune -o -path clients/clusapi/dll -prune -o -name '*.c' -print))
 # scripts/test builds what each of its steps needs.
 test:
 	@scripts/deps --test

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_ANSWER_H
 #define HOLDFAST_CLIENTS_CLUSAPI_ANSWER_H
 
-#include "clients/clusapi/windows/handle.h"
+#include "clients/clusapi/runtime/handle.h"
 #include "clients/common/tree.h"
 
 /* Get the number of items of `list`; 0 if it is NULL or no array. */

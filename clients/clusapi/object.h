@@ -9,7 +9,7 @@
 #include "base/error.h" /* Before windows.h, whose macros have the same names. */
 #include "base/value.h"
 #include "clients/clusapi/call_encode.h"
-#include "clients/clusapi/windows/handle.h"
+#include "clients/clusapi/runtime/handle.h"
 
 #include "groupmgr/state/level.h"
 #include <windows.h>

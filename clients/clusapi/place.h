@@ -1,5 +1,5 @@
 /* The platform's way to reach a cluster. On Linux, that is sockets, addresses and logins (place.c);
- * in ClusAPI.dll it is client files (clients/dll/place.c).
+ * in ClusAPI.dll it is client files (clients/clusapi/dll/place.c).
  *
  * `where` is the name that OpenCluster() was given; "" stands for NULL. Errors are reported to
  * reason.h. Any thread. */

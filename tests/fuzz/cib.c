@@ -1,6 +1,6 @@
 /* A fuzz target for the importer. What it accepts must give a readable definition. */
+#include "clients/definition/import/import.h"
 #include "clients/definition/toml.h"
-#include "clients/import/import.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

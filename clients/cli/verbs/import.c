@@ -7,8 +7,8 @@
 #include "clients/cli/output/output.h"
 #include "clients/common/shell_text.h"
 #include "clients/common/tree.h"
+#include "clients/definition/import/import.h"
 #include "clients/definition/toml.h"
-#include "clients/import/import.h"
 
 static const char *sanitize_text(struct cli *cli, const char *text)
 {

@@ -159,7 +159,7 @@ def test_a_target_names_what_is_missing_and_installs_nothing(tmp_path, lacking, 
 
 def test_only_three_targets_install():
     target, installing = "", set()
-    files = [TOP / "Makefile", *TOP.glob("packaging/*.mk"), *TOP.glob("clients/*/*.mk"),
+    files = [TOP / "Makefile", *TOP.glob("packaging/*.mk"), *TOP.glob("clients/**/*.mk"),
              *TOP.glob("tests/**/*.mk")]
     for line in "".join(file.read_text() for file in files).split("\n"):
         target = line.split(":")[0] if re.match(r"[a-z-]+:", line) else target
