@@ -8,6 +8,7 @@
 #include "groupmgr/commands/management.h"
 #include "groupmgr/engine/review.h"
 #include "groupmgr/engine/rule_table.h"
+#include "groupmgr/groupmgr.h"
 #include "groupmgr/liveness/hosting.h"
 #include "groupmgr/liveness/quarantine.h"
 #include "groupmgr/rules/calls/call_outcome.h"

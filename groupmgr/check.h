@@ -12,6 +12,8 @@
 
 #include <stdbool.h>
 
+#include "groupmgr/groupmgr.h"
+
 struct cluster;
 struct state_fault;
 

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "clients/routines/routines.h"
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 #include "groupmgr/state/resources/promotion.h"
 
 /* How long an agent may take to give the former primary its promotion score. */

@@ -12,7 +12,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
 #define HOLDFAST_GROUPMGR_STATE_CLUSTER_STOP_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 #define CLUSTER_STOP_KEY "Holdfast\\ClusterStop"
 

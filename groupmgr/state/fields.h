@@ -6,7 +6,7 @@
 #ifndef HOLDFAST_GROUPMGR_FIELDS_H
 #define HOLDFAST_GROUPMGR_FIELDS_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 struct field_writer {
     struct sink *s; /* NULL: only count. */

@@ -16,7 +16,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_MANAGEMENT_H
 #define HOLDFAST_GROUPMGR_STATE_MANAGEMENT_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 /* COMPAT(level 4): releasing and adopting running services needs this functional level. */
 enum { MANAGEMENT_LEVEL = 5 };

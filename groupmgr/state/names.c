@@ -1,7 +1,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 #include "groupmgr/state/record.h"
 
 #define NAME_IN(table, i) \

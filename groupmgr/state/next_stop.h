@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_NEXT_STOP_H
 #define HOLDFAST_GROUPMGR_STATE_NEXT_STOP_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 /* An API call's options for how resources stop, such as "save the VM". Borrowed until the next
  * command. All 0: none. */

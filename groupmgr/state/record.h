@@ -11,7 +11,7 @@
 #include "base/guid.h"
 #include "base/invariant.h"
 #include "base/memory.h"
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/timer.h"
 

@@ -18,7 +18,7 @@ BEATS = "while :; do date +%s%N >> {}; sleep 0.05; done"
 
 def level_of(top):
     """The highest functional level that the programs of a checkout know; 0: there is none."""
-    headers = "".join(path.read_text() for path in top.glob("groupmgr/*.h"))
+    headers = "".join(path.read_text() for path in top.glob("groupmgr/**/*.h"))
     return int(re.search(r"\bLEVEL_MAX = (\d+)", headers)[1]) if headers else 0
 
 

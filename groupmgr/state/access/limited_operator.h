@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_ACCESS_LIMITED_OPERATOR_H
 #define HOLDFAST_GROUPMGR_STATE_ACCESS_LIMITED_OPERATOR_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 /* In the flags of an operation: a limited operator has queued this move. No call has this flag. */
 enum { QUEUED_MOVE_MUST_NOT_PREEMPT = 0x40000000 };

@@ -10,7 +10,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_ALTERNATIVES_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCES_ALTERNATIVES_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 enum fit {
     FIT_REQUIRED, /* The resource is not an optional provider in an "or" dependency. */

@@ -3,7 +3,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_DISK_FENCING_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCES_DISK_FENCING_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 /* Bit of disk_state.flags: the last disk fencing test failed. Nodes' reports cannot set it, and
  * starts do not clear it. The disk is still reserved, but a failover waits for node fencing. */

@@ -11,7 +11,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_DOUBLE_RUN_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCES_DOUBLE_RUN_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 /* Return whether `r` was lost with its node, and is not known to have stopped there. */
 bool resource_may_still_run(const struct resource *r);

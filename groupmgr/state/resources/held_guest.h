@@ -14,7 +14,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_HELD_GUEST_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCES_HELD_GUEST_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 #define GUEST_TYPE "Virtual Machine"
 /* The detail of a reply to GUEST_DEFINE and GUEST_HAND_IN is this, and the newest version. */

@@ -9,7 +9,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_UNMANAGED_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCES_UNMANAGED_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 /* The property UnmanagedAction. */
 enum unmanaged_action {

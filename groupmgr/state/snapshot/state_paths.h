@@ -5,7 +5,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_SNAPSHOT_STATE_PATHS_H
 #define HOLDFAST_GROUPMGR_STATE_SNAPSHOT_STATE_PATHS_H
 
-#include "groupmgr/groupmgr.h"
+#include "groupmgr/state/cluster.h"
 
 enum { STATE_PATHS_MAX = 8 };
 

@@ -46,7 +46,7 @@ def test_the_contributor_guide_names_files_and_targets_that_exist():
 
 
 def test_the_page_on_levels_names_each_constant_of_the_newest_level():
-    newest = re.search(r"\bLEVEL_MAX = (\d+)", (TOP / "groupmgr/groupmgr.h").read_text())[1]
+    newest = re.search(r"\bLEVEL_MAX = (\d+)", (TOP / "groupmgr/state/cluster.h").read_text())[1]
     constants = {name for part in SOURCES for path in (TOP / part).rglob("*.[ch]")
                  for name in re.findall(rf"\b(\w+_LEVEL) = {newest}\b", path.read_text())}
     page = (DOCS / "reference/levels.md").read_text()
