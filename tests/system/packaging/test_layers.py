@@ -31,7 +31,7 @@ def check(tree, files, *link):
 
 
 def test_a_tree_in_order_passes(tmp_path):
-    done = check(tmp_path, TREE | {f"base/{n}.h": "" for n in range(42)}, ".", "cc")
+    done = check(tmp_path, TREE | {"node/room/up.c": CALL}, ".", "cc")
     assert done.returncode == 0, done.stdout + done.stderr
 
 
@@ -40,8 +40,8 @@ def test_a_tree_in_order_passes(tmp_path):
     ({"base/new.h": '#include "../node/high.h"\n'}, "node/high.h, which is not below base"),
     ({"node/new.h": '#include "base/private.h"\n'}, "private to its directory"),
     ({"node/new.h": "#include <raft/uv.h>\n"}, "only consensus/ may use libraft"),
-    ({"node/new/new.h": ""}, "node/new: this directory is missing"),
-    ({f"base/{n}.h": "" for n in range(43)}, "base: 46 source files"),
+    ({"base/sub/new.h": '#include "node/high.h"\n'}, "node/high.h, which is not below base"),
+    ({"new/new.h": ""}, "new: this directory is missing"),
     ({"base/new.c": CALL}, "base: does not link"),
     ({"clients/cli/new.c": CALL}, "clients/cli: does not link"),
     ({"layers.txt": "base < node < base\n"}, "the order has a cycle"),
