@@ -11,7 +11,8 @@
 #include "base/value.h"
 #include "groupmgr/state/names.h"
 
-/* The permission that a call needs. cluster_access() says who has which (groupmgr/state/access/access.h).
+/* The permission that a call needs. cluster_access() says who has which
+ * (groupmgr/state/access/access.h).
  */
 enum right {
     RIGHT_NONE, /* Every caller. The handler decides what to reveal. */

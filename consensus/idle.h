@@ -1,4 +1,5 @@
-/* Lets an idle cluster stop appending to the Raft log (node/quorum/lease/idle_log.h). Loop thread. */
+/* Lets an idle cluster stop appending to the Raft log (node/quorum/lease/idle_log.h). Loop
+ * thread. */
 #ifndef HOLDFAST_CONSENSUS_IDLE_H
 #define HOLDFAST_CONSENSUS_IDLE_H
 

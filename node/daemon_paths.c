@@ -1,4 +1,5 @@
-/* Connects the choice of network paths (node/peers/paths/) to the listeners and interface reports. */
+/* Connects the choice of network paths (node/peers/paths/) to the listeners and interface
+ * reports. */
 #include <stdlib.h>
 
 #include "node/calls/server/tcp_listeners.h"

@@ -1,5 +1,6 @@
-/* The results of a tracked check (groupmgr/state/placement/tracked_check.h), as the check prints them and as the
- * cluster stores them: the first of these texts, or one of the others followed by the reason. */
+/* The results of a tracked check (groupmgr/state/placement/tracked_check.h), as the check prints
+ * them and as the cluster stores them: the first of these texts, or one of the others followed by
+ * the reason. */
 #ifndef HOLDFAST_BASE_FORMAT_TRACK_VALUES_H
 #define HOLDFAST_BASE_FORMAT_TRACK_VALUES_H
 

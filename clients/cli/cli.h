@@ -450,8 +450,8 @@ int run_type_show(struct cli *cli);
 int run_init(struct cli *cli);
 int run_export(struct cli *cli);
 int run_import_pacemaker(struct cli *cli);
-/* Get the `adoption` (clients/definition/import/import.h) of the CIB that --cib names. Returns NULL, and
- * reports why, if there is none. */
+/* Get the `adoption` (clients/definition/import/import.h) of the CIB that --cib names. Returns
+ * NULL, and reports why, if there is none. */
 const struct value *import_read_expected_services(struct cli *cli);
 int run_plan(struct cli *cli);
 int run_apply(struct cli *cli);

@@ -129,7 +129,8 @@ const char *entry_property_set(struct arena *a, struct entry *e, const struct pr
     return NULL;
 }
 
-/* Compute a new resource's TerminateBudget as a node does: see node/calls/commands/build_budget.c. */
+/* Compute a new resource's TerminateBudget as a node does: see
+ * node/calls/commands/build_budget.c. */
 static uint32_t default_terminate_budget_ms(const struct entry *e)
 {
     uint32_t most = common_property_by_name(OBJECT_RESOURCE, BUDGET_PROPERTY)->max;

@@ -2,7 +2,8 @@
  *
  * Invariant: a step starts a resource only on the node where its service runs, or after all nodes
  * that may own it have found it stopped. A CIB must agree with the probes, since a wrong parameter
- * makes a running service look stopped. groupmgr/state/management.h keeps each start on its node. */
+ * makes a running service look stopped. groupmgr/state/management.h keeps each start on its
+ * node. */
 #include "base/error.h"
 #include "clients/routines/hand_over.h"
 #include "groupmgr/state/command.h"

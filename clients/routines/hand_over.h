@@ -8,7 +8,8 @@
 /* The caller zeroes the struct, and sets up the schedule's routine. */
 struct hand_over {
     struct schedule schedule;
-    /* The expected services (`adoption` in clients/definition/import/import.h); NULL: rely on the probes. */
+    /* The expected services (`adoption` in clients/definition/import/import.h); NULL: rely on the
+     * probes. */
     const struct value *expected;
     bool is_dry; /* This is a dry run, so a running Pacemaker is no obstacle. */
     /* The caller of this dry run may not probe: a probe runs agents as root, and needs full access.

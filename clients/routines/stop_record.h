@@ -1,4 +1,5 @@
-/* Reads and writes the registry record of what `cluster stop` stopped (groupmgr/state/cluster_stop.h).
+/* Reads and writes the registry record of what `cluster stop` stopped
+ * (groupmgr/state/cluster_stop.h).
  *
  * Invariant: an object that a stop has taken offline has an entry until it has been started again.
  * A stop writes all entries before its first call, and a start deletes only the entries of finished

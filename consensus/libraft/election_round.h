@@ -34,8 +34,8 @@
  * follows the heartbeats on the same connection, and ends that wait (forget_leader.h).
  *
  * Other timeouts are safe because raft's safety does not depend on time (Raft thesis, section 3.9).
- * These timeouts determine how long an election may take, which node/host/config/config.c compares with
- * the lease (check_timing()). Loop thread. */
+ * These timeouts determine how long an election may take, which node/host/config/config.c compares
+ * with the lease (check_timing()). Loop thread. */
 #ifndef HOLDFAST_CONSENSUS_LIBRAFT_ELECTION_ROUND_H
 #define HOLDFAST_CONSENSUS_LIBRAFT_ELECTION_ROUND_H
 

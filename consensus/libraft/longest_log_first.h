@@ -2,10 +2,10 @@
  *
  * Raft elects a server whose log a majority finds long enough. That log has all that was committed,
  * as long as each voter of the majority remembers what it acknowledged. A voter whose data
- * directory was rolled back does not remember, and may not show it (node/quorum/membership/rollback.h).
- * That voter and a server that was away could elect one of themselves, although the server that has
- * the entries is reachable, too. Nobody can know whether a leader was rolled back: its disk may
- * only have been the slower one.
+ * directory was rolled back does not remember, and may not show it
+ * (node/quorum/membership/rollback.h). That voter and a server that was away could elect one of
+ * themselves, although the server that has the entries is reachable, too. Nobody can know whether a
+ * leader was rolled back: its disk may only have been the slower one.
  *
  * So a server that starts learns how long the others' logs are. As long as its own log is shorter
  * than the longest of them, it neither stands for election nor votes for a server with a shorter

@@ -1,5 +1,5 @@
-/* Switches between managing, releasing and adopting running services (groupmgr/state/management.h), and
- * enforces the mode. Each function returns 0 or an error code. */
+/* Switches between managing, releasing and adopting running services (groupmgr/state/management.h),
+ * and enforces the mode. Each function returns 0 or an error code. */
 #ifndef HOLDFAST_GROUPMGR_COMMANDS_MANAGEMENT_H
 #define HOLDFAST_GROUPMGR_COMMANDS_MANAGEMENT_H
 

@@ -4,8 +4,8 @@
  *                 |  `---> FAILED -> UNDER_WAY (again)
  *                 `-> NONE (it stopped on its own)        all -> NONE: NODE_UP
  *
- * The leader reads the next step from the state (node/quorum/fencing/fence.h) and keeps no other record,
- * so a new leader can continue the fencing.
+ * The leader reads the next step from the state (node/quorum/fencing/fence.h) and keeps no other
+ * record, so a new leader can continue the fencing.
  *
  * Invariant: fencing powers off only the incarnation for which it began. It begins for the
  * present incarnation only, and while it is under way no other incarnation can begin (NODE_UP is

@@ -4,10 +4,10 @@
  *     CURRENT <-> BEHIND <-> REFUSED        all -> CURRENT: the node goes down, or comes up
  *
  * Such a node keeps its lease: the leader reports which of its renewals were accepted
- * (node/quorum/lease/pulse.h), so its resources keep running. But the node does not learn what it must
- * start or stop, so it is given nothing new to do. If it already has something to do, the cluster
- * does not wait for it: its renewals are refused, its lease runs out, it is declared down, and its
- * groups go on elsewhere.
+ * (node/quorum/lease/pulse.h), so its resources keep running. But the node does not learn what it
+ * must start or stop, so it is given nothing new to do. If it already has something to do, the
+ * cluster does not wait for it: its renewals are refused, its lease runs out, it is declared down,
+ * and its groups go on elsewhere.
  *
  * Invariant: every accepted operation finishes. An operation that is under way on a node waits for
  * reports of that node, or for a timer. A node that receives entries acts and reports. A node that

@@ -19,8 +19,8 @@ void operation_end(struct cluster *c, struct group_record *g);
 /* True while the group's operation takes it to another node, and the owner has not changed yet. */
 bool operation_is_leaving(const struct group_record *g);
 /* Begin to move the group to `d->host`: stop what runs, change the owner, start what is desired
- * online. The caller has asked the gate (groupmgr/state/veto.h) with `motive`. The stops may first wait
- * for a check of the target: groupmgr/state/placement/move_check.h. */
+ * online. The caller has asked the gate (groupmgr/state/veto.h) with `motive`. The stops may first
+ * wait for a check of the target: groupmgr/state/placement/move_check.h. */
 void transfer_begin(struct cluster *c, struct group_record *g, enum motive motive,
                     enum operation_kind kind, const struct decision *d, enum cause cause);
 /* Return whether `n` can still take the group that is on its way there. */

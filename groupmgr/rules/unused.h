@@ -1,6 +1,6 @@
-/* Flags as *unused* the alternatives (groupmgr/state/resources/alternatives.h) that do not fit the owner of their
- * group. An unused resource should not run, so nothing starts or retries it, and it does not count
- * for the state of its group. Its desired state stays, for the nodes that it fits.
+/* Flags as *unused* the alternatives (groupmgr/state/resources/alternatives.h) that do not fit the
+ * owner of their group. An unused resource should not run, so nothing starts or retries it, and it
+ * does not count for the state of its group. Its desired state stays, for the nodes that it fits.
  *
  * Invariants:
  * - An unused resource is Offline, and has no plan. One that runs goes on until its driver fails

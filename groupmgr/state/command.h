@@ -1,4 +1,4 @@
-/* Commands, which are proposed, replicated and applied. Included by groupmgr.h. */
+/* Commands, which are proposed, replicated and applied. Included by cluster.h. */
 #ifndef HOLDFAST_GROUPMGR_STATE_COMMAND_H
 #define HOLDFAST_GROUPMGR_STATE_COMMAND_H
 

@@ -1,4 +1,4 @@
-/* Events: what has changed, and why. Included by groupmgr.h. */
+/* Events: what has changed, and why. Included by cluster.h. */
 #ifndef HOLDFAST_GROUPMGR_STATE_EVENTS_H
 #define HOLDFAST_GROUPMGR_STATE_EVENTS_H
 

@@ -2,7 +2,7 @@
  * operations. names.h has the numbers and names of their states.
  *
  * Names are UTF-8, owned by their object. Times are stamps of commands, in ms of wall-clock time
- * since 1970. A period has its unit in its name. Included by groupmgr.h. */
+ * since 1970. A period has its unit in its name. Included by cluster.h. */
 #ifndef HOLDFAST_GROUPMGR_STATE_OBJECTS_H
 #define HOLDFAST_GROUPMGR_STATE_OBJECTS_H
 

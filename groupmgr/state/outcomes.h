@@ -1,6 +1,6 @@
 /* Outcomes: how a client's call finished. The cluster decides this once, and every client reads it.
  * The calls are online, offline and move of a group, online, offline and restart of a resource, and
- * the drain of a node. rules/calls/call_outcome.h has the rules. Included by groupmgr.h. */
+ * the drain of a node. rules/calls/call_outcome.h has the rules. Included by cluster.h. */
 #ifndef HOLDFAST_GROUPMGR_STATE_OUTCOMES_H
 #define HOLDFAST_GROUPMGR_STATE_OUTCOMES_H
 

@@ -1,4 +1,4 @@
-/* Records of the state machine: the objects of groupmgr.h, extended by data that only the rules
+/* Records of the state machine: the objects of cluster.h, extended by data that only the rules
  * need, and the tables that find them. Private to groupmgr.
  *
  * Each record begins with its public object, so that a pointer to one is a pointer to the other.
@@ -168,7 +168,8 @@ struct resource_record {
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct role *role;           /* role.h; NULL unless it takes part in steps. */
-    struct held_guest *held;     /* groupmgr/state/resources/held_guest.h; NULL unless it is a held guest. */
+    struct held_guest
+        *held; /* groupmgr/state/resources/held_guest.h; NULL unless it is a held guest. */
     struct guest_use *guest_use; /* guest_use.h; NULL unless a driver has reported it. */
     struct timer restart, retry, unlock;
     uint64_t unlock_at_ms;    /* The first deadline of its locks; 0: none. */

@@ -1,5 +1,5 @@
 /* The cluster registry: a small replicated tree of keys and values (docs/api/registry.md). Included
- * by groupmgr.h.
+ * by cluster.h.
  *
  * A key is named by a path with backslashes; "" is the root, which always exists. Names compare
  * without case (ASCII) and keep their spelling. The store does not interpret types or data. */

@@ -145,7 +145,8 @@ static bool ask_other_nodes_for_agent(void *data)
     return dialling;
 }
 
-/* Only a power cut can decide which of two nodes goes on: node/quorum/witness/pair/fence_claim.c. */
+/* Only a power cut can decide which of two nodes goes on:
+ * node/quorum/witness/pair/fence_claim.c. */
 static void refuse_fabric_agent(struct rpc_request *rpc, const char *agent)
 {
     char why[300];

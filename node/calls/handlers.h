@@ -1,5 +1,5 @@
-/* The handlers that the rows of api/calls.def name. node/calls/server/dispatch.c checks permissions and
- * parameters before it calls one. */
+/* The handlers that the rows of api/calls.def name. node/calls/server/dispatch.c checks permissions
+ * and parameters before it calls one. */
 #ifndef HOLDFAST_NODE_CALLS_HANDLERS_H
 #define HOLDFAST_NODE_CALLS_HANDLERS_H
 

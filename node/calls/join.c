@@ -1,4 +1,5 @@
-/* peer.join: a machine with an empty directory asks to be a member; see node/host/identity/own_id.h. */
+/* peer.join: a machine with an empty directory asks to be a member; see
+ * node/host/identity/own_id.h. */
 #include <stdio.h>
 #include <string.h>
 

@@ -123,7 +123,8 @@ static struct scope resources_to_start(const struct cluster *c, const struct com
     return s;
 }
 
-/* In a release or an adoption services run unmanaged on purpose: groupmgr/state/management.h decides. */
+/* In a release or an adoption services run unmanaged on purpose: groupmgr/state/management.h
+ * decides. */
 static struct scope resources_of_command(const struct cluster *c, const struct command *cmd)
 {
     bool starts = cmd->kind == COMMAND_GROUP_ONLINE || cmd->kind == COMMAND_RESOURCE_ONLINE ||

@@ -1,5 +1,6 @@
-/* witness.poll (node/quorum/witness/disk/host.h), and witness.step (node/quorum/witness/disk/steps.h), which the called
- * node passes on to the named node as peer.witness. */
+/* witness.poll (node/quorum/witness/disk/host.h), and witness.step
+ * (node/quorum/witness/disk/steps.h), which the called node passes on to the named node as
+ * peer.witness. */
 #include "api/witness.h"
 
 #include "base/error.h"

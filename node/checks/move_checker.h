@@ -1,4 +1,5 @@
-/* Answers the checks that the planned moves of this node's groups wait for (groupmgr/state/placement/move_check.h).
+/* Answers the checks that the planned moves of this node's groups wait for
+ * (groupmgr/state/placement/move_check.h).
  *
  * The target is asked about each guest that moves, with peer.move_check (node/checks/standby.h).
  * It is also asked again about each other resource that it is known to lack something for.

@@ -74,8 +74,8 @@ const struct check_results *standby_unmanaged_services(const struct standby *s);
 const struct check_results *standby_definition_problems(const struct standby *s);
 /* Replace this node's entries of that list by copies of `own`. */
 void standby_set_definition_problems(struct standby *s, const struct check_results *own);
-/* Like these two, for node/checks/unmanaged/boot_stops.h. A text has three lines: the resource's name,
- * why it may still run, and the path of its note. */
+/* Like these two, for node/checks/unmanaged/boot_stops.h. A text has three lines: the resource's
+ * name, why it may still run, and the path of its note. */
 const struct check_results *standby_boot_stops(const struct standby *s);
 void standby_set_boot_stops(struct standby *s, const struct check_results *own);
 /* Get this node's findings of its last periodic search, without those of probes. */

@@ -9,9 +9,9 @@
  *
  * boot: the kernel's boot_id, which containers share with their host.
  *
- * directory: the file that the monitor and its guardians lock (resources/monitor/link/monitor.h). If a
- * process finds the same file of the same kernel unlocked, no service of the node runs. A copy of
- * the file, or the same name on another file system, proves nothing. */
+ * directory: the file that the monitor and its guardians lock (resources/monitor/link/monitor.h).
+ * If a process finds the same file of the same kernel unlocked, no service of the node runs. A copy
+ * of the file, or the same name on another file system, proves nothing. */
 #include "node/host/machine_id.h"
 
 #include <dirent.h>

@@ -1,9 +1,9 @@
 /* Finds diverged replicas by a majority vote on their digests.
  *
- * After each pulse (node/quorum/lease/pulse.h) every node hashes its replica, and sends the digest to the
- * leader. The leader collects the digests for one log position, and writes them into a later entry,
- * the *ballot*. So all nodes read the same ballot, and each checks its own replica against it
- * (node/replica/replica.c).
+ * After each pulse (node/quorum/lease/pulse.h) every node hashes its replica, and sends the digest
+ * to the leader. The leader collects the digests for one log position, and writes them into a later
+ * entry, the *ballot*. So all nodes read the same ballot, and each checks its own replica against
+ * it (node/replica/replica.c).
  *
  * Invariant: a replica is declared corrupt only by a digest that more than half of all nodes have,
  * and that more than half of raft's voters have. Nodes that are down count, too. The invariant

@@ -948,7 +948,8 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     bool serves = argc >= 2 && strcmp(argv[1], "serve") == 0;
     bool controls = argc >= 2 && strcmp(argv[1], "control") == 0 && ops->control != NULL;
 
-    /* holdfastd runs `probe` to test that the libraries load: node/services/types/installed_types.c. */
+    /* holdfastd runs `probe` to test that the libraries load:
+     * node/services/types/installed_types.c. */
     if (argc == 2 && strcmp(argv[1], "probe") == 0)
         _exit(0);
     if (argc == 2 && strcmp(argv[1], "could-start") == 0)

@@ -5,9 +5,9 @@
  *
  * A driver is plain sequential code. Three rules make that safe:
  *
- * 1. Write a cleanup record ("hold", resources/guardian/cleanup/holds.h) before creating an object. The driver
- *    is killed when the lease expires, between any two instructions. Its guardian then releases the
- *    holds, and kills all that the driver forked.
+ * 1. Write a cleanup record ("hold", resources/guardian/cleanup/holds.h) before creating an object.
+ * The driver is killed when the lease expires, between any two instructions. Its guardian then
+ * releases the holds, and kills all that the driver forked.
  * 2. Any call may be the first of its process, and may find the work of a former process half done.
  *    A driver that crashes or stays silent for too long is replaced, and the call is repeated. So
  *    is a driver that is busy when the resource is to go offline. What it manages keeps running.
@@ -186,9 +186,10 @@ void driver_append_answer(const char *format, ...) __attribute__((format(printf,
 void driver_progress(uint32_t wait_ms, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* Read the clock for time limits, which leaves out the time in which the resource has waited for a
- * CPU (resources/driver/handler/resource_clock.h). driver_progress() counts by it, too. It never goes
- * back, and never runs faster than clock_boot_ms(), with which it must not be compared. It runs in
- * real time once the lease has expired, with an older monitor, and outside `serve`. Any thread. */
+ * CPU (resources/driver/handler/resource_clock.h). driver_progress() counts by it, too. It never
+ * goes back, and never runs faster than clock_boot_ms(), with which it must not be compared. It
+ * runs in real time once the lease has expired, with an older monitor, and outside `serve`. Any
+ * thread. */
 uint64_t driver_clock_ms(void);
 /* Wait up to `limit_ms` of that clock for `fd` to become readable; return whether it is. A wait
  * shorter than the clock's step counts real time, so that a caller that polls keeps its pace. */

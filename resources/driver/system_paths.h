@@ -1,5 +1,6 @@
 /* Finds the paths that the system needs or mounts itself, and that Holdfast must therefore never
- * unmount (resources/guardian/cleanup/mount.h). A driver that uses this file needs libblkid. Blocks. */
+ * unmount (resources/guardian/cleanup/mount.h). A driver that uses this file needs libblkid.
+ * Blocks. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_SYSTEM_PATHS_H
 #define HOLDFAST_RESOURCES_DRIVER_SYSTEM_PATHS_H
 

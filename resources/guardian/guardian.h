@@ -118,8 +118,8 @@ struct guardian_plan {
     const char *const *check_environment;
     int stop_signal;   /* Sent to the main process's group instead of SIGTERM; 0: SIGTERM. */
     bool one_shot;
-    /* MAIN writes `note` to this file (resources/guardian/cleanup/start_note.h). The guardian removes it if
-     * STOP has succeeded. NULL: there is none. */
+    /* MAIN writes `note` to this file (resources/guardian/cleanup/start_note.h). The guardian
+     * removes it if STOP has succeeded. NULL: there is none. */
     const char *note_path;
     struct bytes note;
     bool notify;          /* Give the main process a NOTIFY_SOCKET: sd_notify(3). */

@@ -1,5 +1,6 @@
-/* Runs the stop command for a stale start note (resources/guardian/cleanup/start_note.h). Nothing of the
- * resource has run in this boot, so neither a guardian nor systemd would run it. Blocks; no libuv.
+/* Runs the stop command for a stale start note (resources/guardian/cleanup/start_note.h). Nothing
+ * of the resource has run in this boot, so neither a guardian nor systemd would run it. Blocks; no
+ * libuv.
  */
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_STALE_STOP_H
 #define HOLDFAST_RESOURCES_GUARDIAN_STALE_STOP_H

@@ -18,6 +18,7 @@ const struct type promotion_type = {
     .properties = properties,
     .property_count = COUNT(properties),
     .ending_ms = 2000,
-    /* Suspended only if the promoted clone instance allows it: node/services/executor/suspension.c. */
+    /* Suspended only if the promoted clone instance allows it:
+     * node/services/executor/suspension.c. */
     .suspension = type_always_suspends,
 };

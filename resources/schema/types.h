@@ -1,5 +1,6 @@
 /* The resource types: their names and their private properties. Plain data, to show types or check
- * properties; what a type does is in resources/driver/handler/handler.h. No libuv needed. Any thread. */
+ * properties; what a type does is in resources/driver/handler/handler.h. No libuv needed. Any
+ * thread. */
 #ifndef HOLDFAST_RESOURCES_TYPES_H
 #define HOLDFAST_RESOURCES_TYPES_H
 
@@ -14,8 +15,9 @@
 
 enum type_property_kind { TYPE_SZ, TYPE_DWORD, TYPE_MULTI_SZ };
 
-/* What root does with the files that a text property names. node/checks/root_risks/ warns if another user
- * can change them. "The service's user" is the property User, and root if the type has none. */
+/* What root does with the files that a text property names. node/checks/root_risks/ warns if
+ * another user can change them. "The service's user" is the property User, and root if the type has
+ * none. */
 enum root_use {
     ROOT_USE_UNSTATED,    /* A unit test refuses this for the text properties of built-in types. */
     ROOT_USE_NONE,        /* The property names no file, or one that root leaves alone. */

@@ -1,5 +1,6 @@
 /* `holdfast-monitor find-unmanaged`: finds the services that run on this machine without a cleanup
- * record (resources/guardian/cleanup/holds.h). No guardian would stop such a service at lease expiry.
+ * record (resources/guardian/cleanup/holds.h). No guardian would stop such a service at lease
+ * expiry.
  *
  * One process checks any number of resources, and asks no daemon: it reads /proc, /run and /sys. So
  * it is cheap enough to repeat, and a hung libvirtd or systemd does not matter. A driver's probe()

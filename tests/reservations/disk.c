@@ -1,5 +1,5 @@
-/* Calls resources/os/reservations/ from a shell: disk VERB DEVICE [KEY]. A DEVICE that is no path is a
- * WWID. Prints the result, and then the message or the disk's state. */
+/* Calls resources/os/reservations/ from a shell: disk VERB DEVICE [KEY]. A DEVICE that is no path
+ * is a WWID. Prints the result, and then the message or the disk's state. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

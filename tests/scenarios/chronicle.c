@@ -1,5 +1,5 @@
-/* Holds the story log (node/replica/history/) against the state after each command of each scenario: its
- * stories must miss no trouble, and must end when the trouble does. */
+/* Holds the story log (node/replica/history/) against the state after each command of each
+ * scenario: its stories must miss no trouble, and must end when the trouble does. */
 #include "node/replica/history/stories.h"
 
 #include "node/replica/history/text.h"

@@ -1,4 +1,5 @@
-/* Simulated nodes have no services that a boot could revive (node/checks/unmanaged/boot_stops.h). */
+/* Simulated nodes have no services that a boot could revive
+ * (node/checks/unmanaged/boot_stops.h). */
 #include "node/checks/unmanaged/boot_stops.h"
 
 struct boot_stops *boot_stops_open(const struct standby_config *config, struct standby *standby)

@@ -1,5 +1,5 @@
-/* Simulated nodes compare no files (node/checks/files/exchange.h). standby_open() gives them no standby,
- * so these functions are only linked, and never called. */
+/* Simulated nodes compare no files (node/checks/files/exchange.h). standby_open() gives them no
+ * standby, so these functions are only linked, and never called. */
 #include "node/checks/files/exchange.h"
 
 void file_exchange_write(const struct file_exchange *x, struct sink *s)

@@ -1,4 +1,5 @@
-/* node/calls/server/limits.h without limits: simulated work takes no time, and connections no room. */
+/* node/calls/server/limits.h without limits: simulated work takes no time, and connections no
+ * room. */
 #include "node/calls/server/limits.h"
 
 #include "net/rpc/gate.h"

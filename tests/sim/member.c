@@ -162,8 +162,8 @@ bool member_votes_with_others(const struct machine *m)
     return others > 0;
 }
 
-/* All are there, and as many as can be are voters, an odd number: node/quorum/membership/voters.h sees to
- * it. */
+/* All are there, and as many as can be are voters, an odd number: node/quorum/membership/voters.h
+ * sees to it. */
 static bool is_balanced(const struct consensus *c)
 {
     const struct raft *r = &c->raft;

@@ -1,5 +1,5 @@
-/* Answers the checks before planned moves (node/checks/move_checker.h) without asking the target. The
- * number of a check decides how long it takes, and whether a healthy target is found unfit. */
+/* Answers the checks before planned moves (node/checks/move_checker.h) without asking the target.
+ * The number of a check decides how long it takes, and whether a healthy target is found unfit. */
 #include "node/checks/move_checker.h"
 
 #include <stdlib.h>

@@ -219,7 +219,8 @@ static void judge_gone(const struct node *n, const struct machine *m)
     uint64_t due =
         later_of(gone, later_of(leader->sent_entries_ns, sim.datagram_ns[m->id])) + patience;
     uint64_t listened = listens_until(leader, gone, patience);
-    /* Leases that were granted two configurations ago are waited out (node/quorum/lease/direct.h). */
+    /* Leases that were granted two configurations ago are waited out
+     * (node/quorum/lease/direct.h). */
     uint64_t waited = since.configured_ns[1] + patience;
     /* A leader takes up what it has heard, and looks, with each pulse. */
     uint64_t pulse = leader->machine->config->timing.pulse_ms * MS, grace = pulse + LATE_MS * MS;

@@ -1,5 +1,6 @@
-/* Simulated nodes probe nothing (node/checks/unmanaged/probes.h). Once in each incarnation, a node reports
- * the stop of an unmanaged instance of a resource with UnmanagedAction=stop, if it may stop one. */
+/* Simulated nodes probe nothing (node/checks/unmanaged/probes.h). Once in each incarnation, a node
+ * reports the stop of an unmanaged instance of a resource with UnmanagedAction=stop, if it may stop
+ * one. */
 #include "node/checks/unmanaged/probes.h"
 
 #include <stdlib.h>

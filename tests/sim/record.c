@@ -1,5 +1,5 @@
-/* node/quorum/witness/pair/record.h on a simulated disk. A write takes effect at once, and returns after the
- * time of an fsync, so a crash may come between the two. */
+/* node/quorum/witness/pair/record.h on a simulated disk. A write takes effect at once, and returns
+ * after the time of an fsync, so a crash may come between the two. */
 #include "node/quorum/witness/pair/record.h"
 
 #include "base/error.h"

@@ -1,5 +1,5 @@
-/* The share or bucket of a pair, behind node/quorum/witness/pair/store.h. It keeps the promises that
- * docs/guarantees.md asks for: a creation is atomic, and nothing is ever restored. */
+/* The share or bucket of a pair, behind node/quorum/witness/pair/store.h. It keeps the promises
+ * that docs/guarantees.md asks for: a creation is atomic, and nothing is ever restored. */
 #ifndef HOLDFAST_SIM_STORE_H
 #define HOLDFAST_SIM_STORE_H
 

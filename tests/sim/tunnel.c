@@ -1,4 +1,5 @@
-/* Simulated guests migrate without tunnels (node/calls/tunnel/calls.h), so no node makes these calls. */
+/* Simulated guests migrate without tunnels (node/calls/tunnel/calls.h), so no node makes these
+ * calls. */
 #include "node/calls/tunnel/calls.h"
 
 #include <stdlib.h>

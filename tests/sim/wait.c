@@ -1,5 +1,5 @@
-/* A daemon that waits before it has a loop: node/host/identity/own_id.c, for an answer or for time, and
- * node/quorum/membership/recovery.c, until leases are over.
+/* A daemon that waits before it has a loop: node/host/identity/own_id.c, for an answer or for time,
+ * and node/quorum/membership/recovery.c, until leases are over.
  *
  * A simulated process cannot wait inside a function. So it leaves that, and when what it waits
  * for has come it does everything since its start again; then all that it has waited for

@@ -3,8 +3,8 @@
  * permitted to lock its own resource, so nothing else is read for a service.
  *
  * The command begins only under a lock whose purpose is known and holds. A lock never comes back
- * once it has ended (groupmgr/state/resources/locks.h), so an answer for its id proves that it has lasted, however
- * long the cluster was silent before. */
+ * once it has ended (groupmgr/state/resources/locks.h), so an answer for its id proves that it has
+ * lasted, however long the cluster was silent before. */
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>

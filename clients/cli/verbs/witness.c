@@ -1,9 +1,9 @@
 /* `holdfast cluster witness`: shows, adds, replaces and removes the witness of two nodes. The
  * daemon sets up a share, a bucket or fencing (witness_tiebreaker.h), and this file a shared disk.
  *
- * The nodes test and format the disk (node/quorum/witness/disk/steps.h). Then one write to the registry makes
- * it the witness disk, and the nodes do the rest. A removal deletes that value last. So the command
- * can be repeated after an interruption at any point. */
+ * The nodes test and format the disk (node/quorum/witness/disk/steps.h). Then one write to the
+ * registry makes it the witness disk, and the nodes do the rest. A removal deletes that value last.
+ * So the command can be repeated after an interruption at any point. */
 #include "api/witness.h"
 
 #include "base/clock.h"

@@ -1,4 +1,5 @@
-/* The commands for guests whose definition the cluster holds: groupmgr/state/resources/held_guest.h. */
+/* The commands for guests whose definition the cluster holds:
+ * groupmgr/state/resources/held_guest.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

@@ -2,7 +2,8 @@
  *
  * The replicated state says what the raft configuration must be: it contains each member, and no
  * departed node. The current leader changes the configuration accordingly, one change at a time
- * (node/quorum/membership/members.c); so no request is ever refused because another one is under way. */
+ * (node/quorum/membership/members.c); so no request is ever refused because another one is under
+ * way. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,5 @@
-/* Keeps a node's stale-data flags (outdated-RESOURCE, groupmgr/state/resources/promotion.h) after its eviction.
+/* Keeps a node's stale-data flags (outdated-RESOURCE, groupmgr/state/resources/promotion.h) after
+ * its eviction.
  *
  * Invariant: a machine with stale data cannot become promotable by leaving and joining again. It
  * may return under any name, so the cluster keeps the attributes of an evicted node, and every new

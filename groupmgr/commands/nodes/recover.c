@@ -2,8 +2,8 @@
  * epoch.
  *
  * Only that node applies the command: its raft configuration has already been cut down to it alone
- * (node/quorum/membership/recovery.h), so no other node could agree or object. All other members are
- * *vacant* from then on (replace.c): their data is of the former epoch, and they come back with
+ * (node/quorum/membership/recovery.h), so no other node could agree or object. All other members
+ * are *vacant* from then on (replace.c): their data is of the former epoch, and they come back with
  * empty directories, under their names. So their settings stay, and so do groups that only they may
  * own. The remaining node owns all other groups. The remaining node's incarnation is over, too: its
  * lease ran out long ago. So nothing runs anywhere, and when the node comes up, it starts what the

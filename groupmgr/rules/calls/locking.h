@@ -1,4 +1,5 @@
-/* Takes and releases resource locks (groupmgr/state/resources/locks.h), and finds the locks that block a call. */
+/* Takes and releases resource locks (groupmgr/state/resources/locks.h), and finds the locks that
+ * block a call. */
 #ifndef HOLDFAST_GROUPMGR_RULES_LOCKING_H
 #define HOLDFAST_GROUPMGR_RULES_LOCKING_H
 

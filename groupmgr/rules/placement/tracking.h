@@ -1,4 +1,5 @@
-/* Moves a running group to a node on which its tracked check passes (groupmgr/state/placement/tracked_check.h).
+/* Moves a running group to a node on which its tracked check passes
+ * (groupmgr/state/placement/tracked_check.h).
  *
  * With TrackRequired, the check is one more condition of requirements.h. This rule is for the other
  * groups, which stay where they are unless another node is better.

@@ -1,4 +1,5 @@
-/* Takes the copies of a resource through their steps (groupmgr/state/resources/promotion.h), and keeps the lists.
+/* Takes the copies of a resource through their steps (groupmgr/state/resources/promotion.h), and
+ * keeps the lists.
  *
  * Other rules start and stop copies and promotions without regard to steps. This one only decides
  * when the node may act on a pending resource, so no guarantee of leases or budgets depends on it.

@@ -1,5 +1,5 @@
 /* Access: the keys of nodes, the permissions of users, and invitations. Included by
- * groupmgr.h. docs/reference/security.md has the reasons.
+ * cluster.h. docs/reference/security.md has the reasons.
  *
  * A cluster is open or secured. In an open cluster, a caller on TCP without a key may do
  * everything, and each local user may read. In a secured cluster, a caller has only what the list

@@ -1,5 +1,5 @@
 /* How nodes are powered off: fence devices, and the fence levels of a node.
- * docs/reference/fencing.md explains what they are for. Included by groupmgr.h. */
+ * docs/reference/fencing.md explains what they are for. Included by cluster.h. */
 #ifndef HOLDFAST_GROUPMGR_STATE_NODES_FENCE_DEVICES_H
 #define HOLDFAST_GROUPMGR_STATE_NODES_FENCE_DEVICES_H
 

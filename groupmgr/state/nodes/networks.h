@@ -1,5 +1,5 @@
 /* Networks and interfaces, as the nodes report them (docs/reference/networks.md). Included by
- * groupmgr.h.
+ * cluster.h.
  *
  * A network is a subnet. An interface is what one adapter of one node has in one network. Nobody
  * creates or deletes them: a network exists while some member has an interface in it. */

@@ -1,4 +1,5 @@
-/* Stores the setting of the tiebreaker (groupmgr/state/nodes/tiebreaker.h) in the state. Private to groupmgr.
+/* Stores the setting of the tiebreaker (groupmgr/state/nodes/tiebreaker.h) in the state. Private to
+ * groupmgr.
  *
  * A cluster without a tiebreaker has no trace of it in snapshots and digests. */
 #ifndef HOLDFAST_GROUPMGR_STATE_NODES_TIEBREAKER_SETTING_H

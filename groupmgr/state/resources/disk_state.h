@@ -1,4 +1,5 @@
-/* Maintains a resource's disk fencing state. The queries are in groupmgr/state/resources/disk_fencing.h. */
+/* Maintains a resource's disk fencing state. The queries are in
+ * groupmgr/state/resources/disk_fencing.h. */
 #ifndef HOLDFAST_GROUPMGR_STATE_DISK_STATE_H
 #define HOLDFAST_GROUPMGR_STATE_DISK_STATE_H
 

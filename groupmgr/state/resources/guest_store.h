@@ -1,5 +1,5 @@
-/* Stores the definitions of held guests (groupmgr/state/resources/held_guest.h). The functions that change one call
- * digest_touch(). */
+/* Stores the definitions of held guests (groupmgr/state/resources/held_guest.h). The functions that
+ * change one call digest_touch(). */
 #ifndef HOLDFAST_GROUPMGR_STATE_GUEST_STORE_H
 #define HOLDFAST_GROUPMGR_STATE_GUEST_STORE_H
 

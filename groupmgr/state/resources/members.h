@@ -1,4 +1,5 @@
-/* Creates, names and removes the members of group sets (groupmgr/state/resources/sets.h). Private to groupmgr. */
+/* Creates, names and removes the members of group sets (groupmgr/state/resources/sets.h). Private
+ * to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_MEMBERS_H
 #define HOLDFAST_GROUPMGR_STATE_MEMBERS_H
 

@@ -1,5 +1,6 @@
-/* The stored state of promotions and of the actions on clone instances (groupmgr/state/resources/promotion.h).
- * rules/sets/steps.h and rules/sets/election.h act on this state. Private to groupmgr. */
+/* The stored state of promotions and of the actions on clone instances
+ * (groupmgr/state/resources/promotion.h). rules/sets/steps.h and rules/sets/election.h act on this
+ * state. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ROLE_H
 #define HOLDFAST_GROUPMGR_STATE_ROLE_H
 

@@ -1,5 +1,5 @@
-/* Stores the written attributes (groupmgr/state/placement/attributes.h). A NULL node stands for the cluster. No
- * function here runs a rule. Private to groupmgr. */
+/* Stores the written attributes (groupmgr/state/placement/attributes.h). A NULL node stands for the
+ * cluster. No function here runs a rule. Private to groupmgr. */
 #ifndef HOLDFAST_GROUPMGR_STATE_ATTRIBUTE_STORE_H
 #define HOLDFAST_GROUPMGR_STATE_ATTRIBUTE_STORE_H
 

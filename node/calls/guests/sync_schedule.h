@@ -1,5 +1,6 @@
-/* Decides when this node runs the driver's task "sync" for a held guest (groupmgr/state/resources/held_guest.h).
- * That task hands in libvirt's edits, defines the guest on its owner, and undefines it elsewhere.
+/* Decides when this node runs the driver's task "sync" for a held guest
+ * (groupmgr/state/resources/held_guest.h). That task hands in libvirt's edits, defines the guest on
+ * its owner, and undefines it elsewhere.
  *
  * A task runs at once when the state gives this node something to do, above all when a new owner
  * waits for it to give up. Edits that libvirt has are found by routine tasks. At most one of these

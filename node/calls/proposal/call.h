@@ -1,7 +1,8 @@
 /* Answers group.propose. The node that has the service looks at it in a process of its own, and the
  * node that was called makes the proposal. Nothing is kept between calls. Loop thread.
  *
- *   peer.discover  {service, directories, storage}  ->  as in resources/inspect/discovery/protocol.h */
+ *   peer.discover  {service, directories, storage}  ->  as in
+ * resources/inspect/discovery/protocol.h */
 #ifndef HOLDFAST_NODE_CALLS_PROPOSAL_CALL_H
 #define HOLDFAST_NODE_CALLS_PROPOSAL_CALL_H
 

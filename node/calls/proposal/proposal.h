@@ -1,6 +1,6 @@
-/* Turns what is known of a running service (resources/inspect/discovery/protocol.h) and its administrator's
- * answers into the definition of a group, and into the steps that hand the service over. Pure.
- * Everything lives in one arena. */
+/* Turns what is known of a running service (resources/inspect/discovery/protocol.h) and its
+ * administrator's answers into the definition of a group, and into the steps that hand the service
+ * over. Pure. Everything lives in one arena. */
 #ifndef HOLDFAST_NODE_CALLS_PROPOSAL_PROPOSAL_H
 #define HOLDFAST_NODE_CALLS_PROPOSAL_PROPOSAL_H
 

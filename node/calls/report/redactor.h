@@ -1,6 +1,6 @@
 /* Removes secrets from texts and trees. A secret is found by its value, by its fingerprint
- * (resources/os/logs/secrets.h) or by its form (patterns.h), also within base64 and hexadecimal. Every
- * secret is searched for in every text, whichever resource it belongs to. */
+ * (resources/os/logs/secrets.h) or by its form (patterns.h), also within base64 and hexadecimal.
+ * Every secret is searched for in every text, whichever resource it belongs to. */
 #ifndef HOLDFAST_NODE_CALLS_REPORT_REDACTOR_H
 #define HOLDFAST_NODE_CALLS_REPORT_REDACTOR_H
 

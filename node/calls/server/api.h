@@ -2,8 +2,8 @@
  * same TCP port takes the calls and raft connections of other nodes. api/calls.def lists all
  * methods.
  *
- * The caller's right is checked first (node/calls/server/permissions.h). Then the input is checked as a
- * whole, before anything else happens: names, flags, property lists, types. In an open cluster
+ * The caller's right is checked first (node/calls/server/permissions.h). Then the input is checked
+ * as a whole, before anything else happens: names, flags, property lists, types. In an open cluster
  * every client that can reach the TCP port may make changes. Therefore TCP listens on loopback
  * unless configured otherwise. Loop thread. */
 #ifndef HOLDFAST_NODE_CALLS_SERVER_API_H

@@ -41,8 +41,8 @@ void probe_address(struct probe *p); /* Resolve `address`; connect unless `limit
 
 /* Run a copy of the probe `question` in a new thread. Returns NULL if too many threads run. */
 struct probe *probe_start(struct probe **list, const struct probe *question);
-/* Examine `inputs` (node/checks/root_risks/inputs.h) in a new thread. They are taken, and may be NULL.
- * Returns NULL if there are none, or too many threads run. */
+/* Examine `inputs` (node/checks/root_risks/inputs.h) in a new thread. They are taken, and may be
+ * NULL. Returns NULL if there are none, or too many threads run. */
 struct probe *probe_root_inputs(struct probe **list, struct root_inputs *inputs);
 bool probe_is_done(const struct probe *p); /* False for NULL. */
 /* Give up the probe `p`, which may be NULL. It is freed later, once its thread is done. */

@@ -1,4 +1,5 @@
-/* cluster.set_witness: sets up, replaces or removes the tiebreaker (groupmgr/state/nodes/tiebreaker.h).
+/* cluster.set_witness: sets up, replaces or removes the tiebreaker
+ * (groupmgr/state/nodes/tiebreaker.h).
  *
  * The call reads the state, proves the store from both nodes, and then commits the setting. The
  * leader gives the tiebreaker its vote afterwards.

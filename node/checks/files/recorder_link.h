@@ -1,5 +1,5 @@
-/* The daemon's side of resources/inspect/recorder/protocol.h: owns the kernel's queues, and starts, feeds
- * and supervises the recorder process. Nothing here waits for that process. Loop thread. */
+/* The daemon's side of resources/inspect/recorder/protocol.h: owns the kernel's queues, and starts,
+ * feeds and supervises the recorder process. Nothing here waits for that process. Loop thread. */
 #ifndef HOLDFAST_NODE_CHECKS_FILES_RECORDER_LINK_H
 #define HOLDFAST_NODE_CHECKS_FILES_RECORDER_LINK_H
 

@@ -1,6 +1,6 @@
 /* Stops the services that this node's boot may have revived after a crash. For each stale start
- * note (resources/guardian/cleanup/start_note.h), a process runs the service's stop command, until that works
- * or the note is gone. Meanwhile the status shows the note as `stop-after-boot`.
+ * note (resources/guardian/cleanup/start_note.h), a process runs the service's stop command, until
+ * that works or the note is gone. Meanwhile the status shows the note as `stop-after-boot`.
  *
  * The stop needs no quorum, since the other nodes may run the service by now. In maintenance it
  * waits, and so after `cluster release`. A daemon without quorum cannot read its log, so the file

@@ -1,6 +1,6 @@
 /* Probes this node for the services of agents and scripts that run outside the cluster's control,
- * and stops unmanaged instances as groupmgr/state/resources/unmanaged.h allows. The findings join those of the
- * search (node/checks/unmanaged/unmanaged.h). Each probe or stop is one task: task.h.
+ * and stops unmanaged instances as groupmgr/state/resources/unmanaged.h allows. The findings join
+ * those of the search (node/checks/unmanaged/unmanaged.h). Each probe or stop is one task: task.h.
  *
  * A resource is probed when this daemon first sees it, when its settings change, a few times after
  * a boot, before calls (node/calls/unmanaged_check.h), and otherwise rarely.

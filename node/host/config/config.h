@@ -53,7 +53,8 @@ struct config {
     bool listen_given;
     struct address
         reached; /* Also listen here if others cannot reach `listen`: advertise_address.h. */
-    uint32_t witness_host; /* In a disk witness: the node that runs it (node/quorum/witness/disk/voter.h). */
+    uint32_t witness_host; /* In a disk witness: the node that runs it
+                              (node/quorum/witness/disk/voter.h). */
     bool debug;
     unsigned service_log_mib;  /* The log of a service is rotated at this size. */
     unsigned functional_level; /* Highest level that this node accepts; default: LEVEL_MAX. */
@@ -64,8 +65,8 @@ struct config {
     struct config_peer peers[CONFIG_PEERS_MAX]; /* In order of id. */
     unsigned peer_count;
     /* With `join` instead of peers, this node joins the cluster that one of these addresses belongs
-     * to. In that case `peers` has only this node, which has no id until node/host/identity/own_id.h
-     * finds one. */
+     * to. In that case `peers` has only this node, which has no id until
+     * node/host/identity/own_id.h finds one. */
     char *join;           /* HOST:PORT, separated by blanks or commas; or NULL. */
     char *address;        /* HOST:PORT of this node, with a role as in peers; only with `join`. */
     char *client_address; /* HOST:PORT for clients; NULL: the same as for peers. */

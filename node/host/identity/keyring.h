@@ -1,9 +1,9 @@
 /* This node's own key, and the keys by which it knows the other nodes.
  *
- * The state lists the keys (groupmgr/state/access/access.h). But a daemon that starts has no state until it has
- * talked to the others. So the keyring keeps a copy of the list, and whether the cluster is
- * secured, in DATA/keys/ (key_store.h). The copy only moves forward: it takes a list from the
- * state, or from a known node, only if that list is newer.
+ * The state lists the keys (groupmgr/state/access/access.h). But a daemon that starts has no state
+ * until it has talked to the others. So the keyring keeps a copy of the list, and whether the
+ * cluster is secured, in DATA/keys/ (key_store.h). The copy only moves forward: it takes a list
+ * from the state, or from a known node, only if that list is newer.
  *
  * Invariant: once the copy on the disk says "secured", no connection is served as a node's, and
  * none is dialled, unless its key is in the copy or is signed, directly or by a chain, by a key in
@@ -95,8 +95,8 @@ void keyring_on_leader_list(struct keyring *k, const struct tls_peer *peer,
 /* ---------------------------------------------------------- changing the key */
 
 /* Rotate this node's key: generate one, or reload [tls]. The old key signs the new one, which is
- * presented as soon as it is durable; node/quorum/membership/key_announcer.h then brings it into the
- * state. `done` is called once, later, with 0 or with a code and a sentence. Returns false, and
+ * presented as soon as it is durable; node/quorum/membership/key_announcer.h then brings it into
+ * the state. `done` is called once, later, with 0 or with a code and a sentence. Returns false, and
  * does nothing, while an earlier call is under way. */
 typedef void (*keyring_rekeyed)(uint32_t code, const char *why, void *data);
 bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data);

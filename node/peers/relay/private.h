@@ -1,4 +1,5 @@
-/* Shared by node/peers/relay/relay.c, node/peers/relay/relay_changes.c and node/peers/relay/relay_reads.c only. */
+/* Shared by node/peers/relay/relay.c, node/peers/relay/relay_changes.c and
+ * node/peers/relay/relay_reads.c only. */
 #ifndef HOLDFAST_NODE_PEERS_RELAY_PRIVATE_H
 #define HOLDFAST_NODE_PEERS_RELAY_PRIVATE_H
 

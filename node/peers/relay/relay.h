@@ -2,9 +2,9 @@
  *
  * A change goes to the leader, here or on another node, and is tried again across changes of the
  * leader until its deadline. A command with a (client, sequence) is applied once, however often it
- * is sent (node/peers/relay/relay_changes.c); a command without one does no harm if it is applied twice.
- * A read waits until this copy holds everything that was committed when the read began. All reads
- * that wait share one barrier.
+ * is sent (node/peers/relay/relay_changes.c); a command without one does no harm if it is applied
+ * twice. A read waits until this copy holds everything that was committed when the read began. All
+ * reads that wait share one barrier.
  *
  * Invariant of reads: a barrier that answers for a read was begun after that read. So a read joins
  * the next barrier, never the one under way. Loop thread. */
@@ -63,8 +63,8 @@ void relay_read(struct relay *relay, unsigned timeout_ms, read_done done, void *
  * to the log, so unauthenticated clients may cause it. It is not linearizable: the leader may have
  * been deposed without knowing it. `done` may be called from inside. */
 void relay_glance(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
-/* Like relay_read(), but a log that rests (node/quorum/lease/idle_log.h) is not woken. So the state's time
- * and the numbers of renewals may be old. `done` may be called from inside. */
+/* Like relay_read(), but a log that rests (node/quorum/lease/idle_log.h) is not woken. So the
+ * state's time and the numbers of renewals may be old. `done` may be called from inside. */
 void relay_read_quietly(struct relay *relay, unsigned timeout_ms, read_done done, void *data);
 /* Ask the leader to wake the log. The request may be lost. */
 void relay_wake(struct relay *relay);

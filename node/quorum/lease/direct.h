@@ -1,4 +1,5 @@
-/* Direct renewals: leases that need no disk and no leader. Shared only by the files of node/quorum/lease/.
+/* Direct renewals: leases that need no disk and no leader. Shared only by the files of
+ * node/quorum/lease/.
  *
  * A node sends each request to all voters as a datagram, and they grant it from memory. Once a
  * majority of one configuration has granted requests sent at s or later, the node may run until

@@ -1,4 +1,5 @@
-/* A voter grants leases to other nodes, and reports when it last did: node/quorum/lease/direct.h. */
+/* A voter grants leases to other nodes, and reports when it last did:
+ * node/quorum/lease/direct.h. */
 #include <stddef.h>
 
 #include "base/clock.h"

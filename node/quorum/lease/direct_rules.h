@@ -1,5 +1,5 @@
-/* The UDP messages and quorum counting of lease renewals (node/quorum/lease/direct.h). Pure. Times are
- * clock_boot_ms() of the node that keeps the struct. */
+/* The UDP messages and quorum counting of lease renewals (node/quorum/lease/direct.h). Pure. Times
+ * are clock_boot_ms() of the node that keeps the struct. */
 #ifndef HOLDFAST_NODE_QUORUM_LEASE_DIRECT_RULES_H
 #define HOLDFAST_NODE_QUORUM_LEASE_DIRECT_RULES_H
 

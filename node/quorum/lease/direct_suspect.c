@@ -1,4 +1,5 @@
-/* The leader suspects a silent node, and collects the voters' reports: node/quorum/lease/direct.h. */
+/* The leader suspects a silent node, and collects the voters' reports:
+ * node/quorum/lease/direct.h. */
 #include <stdlib.h>
 
 #include "base/clock.h"

@@ -1,5 +1,5 @@
-/* The leader appends batches of lease renewals ("pulses", see node/quorum/lease/pulse.h) to the Raft log.
- * It also advances the cluster's time when a deadline of the state machine passes. */
+/* The leader appends batches of lease renewals ("pulses", see node/quorum/lease/pulse.h) to the
+ * Raft log. It also advances the cluster's time when a deadline of the state machine passes. */
 #include <stdlib.h>
 
 #include "base/clock.h"

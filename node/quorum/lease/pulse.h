@@ -1,8 +1,8 @@
 /* Keeps this node's lease and, on the leader, the leases of all nodes.
  *
- * At DIRECT_LEASE_LEVEL the voters usually renew leases directly: node/quorum/lease/direct.h. The rest of
- * this comment describes renewals through the log, which serve at lower levels and whenever no
- * majority grants directly.
+ * At DIRECT_LEASE_LEVEL the voters usually renew leases directly: node/quorum/lease/direct.h. The
+ * rest of this comment describes renewals through the log, which serve at lower levels and whenever
+ * no majority grants directly.
  *
  * Every `pulse_ms` this node asks the leader to renew its lease (peer.renew). The leader gathers
  * the renewals that came in and commits them as one PULSE. The PULSE is also the tick of the state
@@ -22,7 +22,8 @@
  * asks to be told (RENEWAL_TELL). When the leader has applied the pulse, and the renewal was
  * accepted, it sends peer.renewed. The node then takes its lease as if it had applied the pulse
  * itself, from the time of that very request. Acceptance is a fact about the log, whichever node
- * tells it. But the node cannot act on commands that it does not see: node/quorum/lease/lag_tracker.h.
+ * tells it. But the node cannot act on commands that it does not see:
+ * node/quorum/lease/lag_tracker.h.
  *
  * Elections may follow one another quickly and cost no lease: see leader_queue_renewal().
  *
@@ -129,7 +130,8 @@ uint32_t choose_configured_lease_ms(const struct config_timing *t, const struct 
 uint32_t get_longest_node_lease_ms(const struct pulse *p);
 const struct config_timing *pulse_timing(const struct pulse *p); /* Of this node's file. */
 /* Return whether the log works, but for several leases a node has neither had a lease nor been
- * declared down. The state then shows groups as Online that nothing runs: node/quorum/lease/stall.c. */
+ * declared down. The state then shows groups as Online that nothing runs:
+ * node/quorum/lease/stall.c. */
 bool pulse_leases_are_stalled(const struct pulse *p);
 /* Ask for a renewal at once, because this node has begun to cast the third vote of a pair. */
 void pulse_on_third_vote(struct pulse *p);

@@ -1,5 +1,5 @@
-/* Shared only by the files of node/quorum/lease/. A *life* of a node is one incarnation: from its NODE_UP
- * to its NODE_DOWN. */
+/* Shared only by the files of node/quorum/lease/. A *life* of a node is one incarnation: from its
+ * NODE_UP to its NODE_DOWN. */
 #ifndef HOLDFAST_NODE_QUORUM_LEASE_PULSE_PRIVATE_H
 #define HOLDFAST_NODE_QUORUM_LEASE_PULSE_PRIVATE_H
 

@@ -1,4 +1,5 @@
-/* What the replicated state says about the witness on a shared disk (node/quorum/witness/disk/arbiter.h).
+/* What the replicated state says about the witness on a shared disk
+ * (node/quorum/witness/disk/arbiter.h).
  *
  * The disk is named by a value in the registry (api/witness.h). The witness itself is an ordinary
  * member, whose data directory has the identity of the disk's file system. Pure. */

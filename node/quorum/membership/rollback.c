@@ -553,9 +553,10 @@ static void send_due_data_dir_checks(struct rollback *m)
     }
 }
 
-/* Let the connected voter with the longest log lead first: see consensus/libraft/longest_log_first.h.
- * This precedence ends after a while, since that voter may be unable to lead. But a node on a
- * copied directory keeps waiting for a leader whose log reaches m->required. */
+/* Let the connected voter with the longest log lead first: see
+ * consensus/libraft/longest_log_first.h. This precedence ends after a while, since that voter may
+ * be unable to lead. But a node on a copied directory keeps waiting for a leader whose log reaches
+ * m->required. */
 static void prefer_leader_with_longest_log(struct rollback *m, uint64_t now)
 {
     struct log_position longest = {0};

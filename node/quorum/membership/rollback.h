@@ -76,8 +76,8 @@
  * every majority has a node with each committed entry. Without a majority on either side, all
  * nodes wait for the administrator.
  *
- * Neither does a node that has won the round of a pair (node/quorum/witness/pair/round.h), unless its
- * directory shows that it was copied. An image of it is part of the same gap.
+ * Neither does a node that has won the round of a pair (node/quorum/witness/pair/round.h), unless
+ * its directory shows that it was copied. An image of it is part of the same gap.
  *
  * A node with a version from before there were generations does not know peer.mark: it counts as
  * agreeing, and keeps nothing. A directory from that time has no generation, and no other node

@@ -1,5 +1,5 @@
-/* Gives the tiebreaker of two nodes its vote, and takes it away (node/quorum/witness/pair/round.h). These
- * rules come before those of voters.h. Pure.
+/* Gives the tiebreaker of two nodes its vote, and takes it away (node/quorum/witness/pair/round.h).
+ * These rules come before those of voters.h. Pure.
  *
  * While the cluster has a tiebreaker and exactly two members, the leader *seats* a third voter: it
  * adds it as a spare, waits until both nodes have a record of its first round, promotes the other

@@ -2,8 +2,8 @@
  *
  * Pure: takes the members, with their roles and sites and whether they are up, and returns at most
  * one change with its reason. The leader asks again when that change is done
- * (node/quorum/membership/members.c). So a pending request is kept in the cluster's state, as a goal, and
- * not in any node's memory.
+ * (node/quorum/membership/members.c). So a pending request is kept in the cluster's state, as a
+ * goal, and not in any node's memory.
  *
  * The first rule that applies decides:
  * 1. Evicted servers are removed. Voters are removed last, and only while the others have a

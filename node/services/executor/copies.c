@@ -1,6 +1,6 @@
-/* Runs the ordered actions and OCF notifications of clone instances (groupmgr/state/resources/promotion.h). Like
- * the rest of the executor this is level-triggered: the monitor process remembers the last
- * notification of each instance. */
+/* Runs the ordered actions and OCF notifications of clone instances
+ * (groupmgr/state/resources/promotion.h). Like the rest of the executor this is level-triggered:
+ * the monitor process remembers the last notification of each instance. */
 #include <string.h>
 
 #include "groupmgr/state/management.h"

@@ -1,7 +1,7 @@
 /* Decides whether a process belongs to a resource of this node: it descends from the resource's
  * guardian process, which adopts all orphans, or is in a cgroup or process tree that the resource's
- * cleanup records name (resources/guardian/cleanup/holds.h), as for a systemd unit or a container. A process
- * can fake neither. Its environment is not read. */
+ * cleanup records name (resources/guardian/cleanup/holds.h), as for a systemd unit or a container.
+ * A process can fake neither. Its environment is not read. */
 #ifndef HOLDFAST_NODE_SERVICES_EXECUTOR_SERVICE_PROCESS_H
 #define HOLDFAST_NODE_SERVICES_EXECUTOR_SERVICE_PROCESS_H
 

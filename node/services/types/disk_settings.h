@@ -1,5 +1,6 @@
-/* What the settings of a resource say about its storage. Unlike groupmgr/state/resources/disk_fencing.h, this also
- * covers OCF agents and resources that do not exist yet (resource_draft.h). Pure. */
+/* What the settings of a resource say about its storage. Unlike
+ * groupmgr/state/resources/disk_fencing.h, this also covers OCF agents and resources that do not
+ * exist yet (resource_draft.h). Pure. */
 #ifndef HOLDFAST_NODE_SERVICES_TYPES_DISK_SETTINGS_H
 #define HOLDFAST_NODE_SERVICES_TYPES_DISK_SETTINGS_H
 

@@ -1,4 +1,5 @@
-/* Writes the results of group operations and drains (groupmgr/state/outcomes.h) for operation.get. */
+/* Writes the results of group operations and drains (groupmgr/state/outcomes.h) for
+ * operation.get. */
 #include "base/error.h"
 #include "node/status/views/parts.h"
 

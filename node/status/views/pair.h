@@ -1,6 +1,6 @@
-/* Puts what a node knows about a pair's tiebreaker (node/quorum/witness/pair/status.h) into words and
- * forecasts. Users know the tiebreaker as the witness. For display only, and pure. Texts are in the
- * given arena, or static. */
+/* Puts what a node knows about a pair's tiebreaker (node/quorum/witness/pair/status.h) into words
+ * and forecasts. Users know the tiebreaker as the witness. For display only, and pure. Texts are in
+ * the given arena, or static. */
 #ifndef HOLDFAST_NODE_STATUS_VIEWS_PAIR_H
 #define HOLDFAST_NODE_STATUS_VIEWS_PAIR_H
 

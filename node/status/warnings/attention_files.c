@@ -1,5 +1,5 @@
-/* Raises the notices that follow from comparing a service's files (node/checks/files/exchange.h), and
- * keeps the list of single defects that such a warning stands for. */
+/* Raises the notices that follow from comparing a service's files (node/checks/files/exchange.h),
+ * and keeps the list of single defects that such a warning stands for. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/checks/files/file_findings.h"

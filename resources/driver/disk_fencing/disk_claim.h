@@ -1,5 +1,6 @@
 /* The locks (resources/driver/claim.h) by which a running "Physical Disk" shows the other drivers
- * of its node which disk it protects. `directory` names a device as in resources/os/reservations/block.h. */
+ * of its node which disk it protects. `directory` names a device as in
+ * resources/os/reservations/block.h. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_DISK_FENCING_DISK_CLAIM_H
 #define HOLDFAST_RESOURCES_DRIVER_DISK_FENCING_DISK_CLAIM_H
 

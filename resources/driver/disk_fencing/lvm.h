@@ -24,8 +24,8 @@ struct tool_output lvm_run(struct driver *d, const char *const *argv);
  * to read, whatever the devices file says. */
 struct lvm_report lvm_report(struct driver *d, const char *command, const char *fields,
                              bool foreign, const char *only);
-/* Return whether a device (named as in resources/os/reservations/block.h) is an LVM physical volume. One
- * within a logical volume belongs to a guest, and does not count. */
+/* Return whether a device (named as in resources/os/reservations/block.h) is an LVM physical
+ * volume. One within a logical volume belongs to a guest, and does not count. */
 bool lvm_is_physical_volume(const char *directory, struct arena *a);
 
 #endif

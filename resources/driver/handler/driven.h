@@ -3,7 +3,8 @@
  * hangs.
  *
  * Invariant: it reports OFFLINE only when the guardian is gone and the table of cleanup records
- * (resources/guardian/cleanup/holds.h) is empty. Until then it keeps starting guardians to clean up. */
+ * (resources/guardian/cleanup/holds.h) is empty. Until then it keeps starting guardians to clean
+ * up. */
 #ifndef HOLDFAST_RESOURCES_DRIVER_HANDLER_DRIVEN_H
 #define HOLDFAST_RESOURCES_DRIVER_HANDLER_DRIVEN_H
 

@@ -107,7 +107,8 @@ static const char *claim_spare_path(struct arena *a, const char *dir, uint64_t i
 }
 
 /* Only the daemon knows whether the owner of `path` was renamed or deleted. It removes the log in
- * the latter case (node/services/executor/service_logs.c). Returns whether `path` may be overwritten. */
+ * the latter case (node/services/executor/service_logs.c). Returns whether `path` may be
+ * overwritten. */
 static bool set_aside(struct arena *a, const char *dir, const char *path)
 {
     uint64_t id = log_owner_resource_id(path);

@@ -1,5 +1,6 @@
 /* Resets the TCP connections of an address that is about to be removed: afterwards no packet could
- * be sent from it. Whatever this misses is left to the next owner (node/services/resets/resets.h). */
+ * be sent from it. Whatever this misses is left to the next owner
+ * (node/services/resets/resets.h). */
 #ifndef HOLDFAST_RESOURCES_ADDRESS_RESET_H
 #define HOLDFAST_RESOURCES_ADDRESS_RESET_H
 

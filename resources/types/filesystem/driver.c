@@ -1,4 +1,5 @@
-/* The driver of "File System". resources/guardian/cleanup/mount.h describes its cleanup record ("hold").
+/* The driver of "File System". resources/guardian/cleanup/mount.h describes its cleanup record
+ * ("hold").
  *
  * Invariant: the hold exists from before fsck until the guardian drops it; offline() does not drop
  * it. A mount(2) of a killed driver may still be under way, and may succeed after the next driver

@@ -1,4 +1,5 @@
-/* Applies DiskFencing to the source of a "File System" (resources/driver/disk_fencing/guard.h). Blocks. */
+/* Applies DiskFencing to the source of a "File System" (resources/driver/disk_fencing/guard.h).
+ * Blocks. */
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_FENCING_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_FENCING_H
 

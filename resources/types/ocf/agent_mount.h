@@ -1,5 +1,5 @@
-/* The cleanup record (hold, resources/guardian/cleanup/mount.h) for what the agent Filesystem has mounted; a
- * part of last_resort.h.
+/* The cleanup record (hold, resources/guardian/cleanup/mount.h) for what the agent Filesystem has
+ * mounted; a part of last_resort.h.
  *
  * Invariant: no hold is taken on a directory that the machine or Holdfast needs. A hold names a
  * block device only if that is the resource's `device`, is not in /etc/fstab, was mounted at

@@ -1,8 +1,8 @@
 /* Removes what three well-known agents leave behind, without running the agent: the QEMU of
  * VirtualDomain, the address of IPaddr2, and the mount of Filesystem. Each gets a cleanup record
- * (resources/guardian/cleanup/holds.h), but only after lease expiry, because the guardian process acts on all
- * records after any failure. Until then the group waits on the node, and the agent may keep trying
- * to stop gracefully. Nothing here depends on a daemon. */
+ * (resources/guardian/cleanup/holds.h), but only after lease expiry, because the guardian process
+ * acts on all records after any failure. Until then the group waits on the node, and the agent may
+ * keep trying to stop gracefully. Nothing here depends on a daemon. */
 #ifndef HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 #define HOLDFAST_RESOURCES_OCF_LAST_RESORT_H
 

@@ -1,4 +1,5 @@
-/* The start note (resources/guardian/cleanup/start_note.h) of a one-shot process that has a StopCommand. */
+/* The start note (resources/guardian/cleanup/start_note.h) of a one-shot process that has a
+ * StopCommand. */
 #ifndef HOLDFAST_RESOURCES_PROCESS_ONE_SHOT_H
 #define HOLDFAST_RESOURCES_PROCESS_ONE_SHOT_H
 

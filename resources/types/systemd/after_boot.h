@@ -1,7 +1,7 @@
-/* Keeps the start note (resources/guardian/cleanup/start_note.h) of a unit that only its stop commands stop,
- * and runs those commands after a crash. systemd runs none for an inactive unit, and a start would
- * revive the service. So the driver runs them itself, with the unit's user, environment and working
- * directory, but outside of its sandbox. Blocks. */
+/* Keeps the start note (resources/guardian/cleanup/start_note.h) of a unit that only its stop
+ * commands stop, and runs those commands after a crash. systemd runs none for an inactive unit, and
+ * a start would revive the service. So the driver runs them itself, with the unit's user,
+ * environment and working directory, but outside of its sandbox. Blocks. */
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_AFTER_BOOT_H
 #define HOLDFAST_RESOURCES_SYSTEMD_AFTER_BOOT_H
 

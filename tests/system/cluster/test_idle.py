@@ -1,4 +1,5 @@
-"""An idle cluster writes nothing, and does all that its pulses did (node/quorum/lease/idle_log.h)."""
+"""An idle cluster writes nothing, and does all that its pulses did
+(node/quorum/lease/idle_log.h)."""
 
 import os
 import pathlib

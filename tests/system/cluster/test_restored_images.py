@@ -1,6 +1,6 @@
 """Machines that are restored from images of different ages (consensus/fork.h), and replicas that
-differ while no node holds a lease (node/quorum/lease/stall.c). Each test follows the advice that it is
-given, until a client is served again."""
+differ while no node holds a lease (node/quorum/lease/stall.c). Each test follows the advice that it
+is given, until a client is served again."""
 
 import contextlib
 import re

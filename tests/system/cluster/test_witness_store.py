@@ -1,5 +1,5 @@
-"""The share and the bucket of a witness, through node/quorum/witness/pair/store.h and without a cluster.
-tests/machines/kernel/test_witness_shares.py has NFS and SMB."""
+"""The share and the bucket of a witness, through node/quorum/witness/pair/store.h and without a
+cluster. tests/machines/kernel/test_witness_shares.py has NFS and SMB."""
 
 import contextlib
 import dataclasses

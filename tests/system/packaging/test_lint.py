@@ -247,7 +247,8 @@ def test_dialect_is_refused_in_new_prose_and_in_the_whole_manual(repository):
 def test_a_raw_fork_is_refused_outside_the_named_files_and_beyond_their_count(repository):
     files = {"tool.h": '/* fork()\n */\nf("system()", my_fork());\nf(popen()); // forks\n',
              "resources/main.c": "f(fork());\n", "tests/case.c": "f(fork());\n",
-             "resources/guardian/cleanup/mount.c": "f(_Fork()); // forks\n\nf(SYS_clone3); // forks\n"}
+             "resources/guardian/cleanup/mount.c":
+                 "f(_Fork()); // forks\n\nf(SYS_clone3); // forks\n"}
     write(repository, files)
     commit(repository, "BASE")
     assert findings(lint(repository)) == planted(files)

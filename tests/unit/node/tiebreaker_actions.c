@@ -1,5 +1,5 @@
-/* The steps of a claim (node/quorum/witness/pair/stores/actions.c), on a store in memory that can be emptied
- * between any two of them. */
+/* The steps of a claim (node/quorum/witness/pair/stores/actions.c), on a store in memory that can
+ * be emptied between any two of them. */
 #include <criterion/criterion.h>
 #include <setjmp.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
-/* Random histories of two nodes that follow the real rules of node/quorum/witness/pair/round.h, in the world
- * of tests/model/tiebreaker.pml. Each write, request and message may be late by any number of
- * steps, and the facts that only advise a node are drawn at random. The seeds are fixed. */
+/* Random histories of two nodes that follow the real rules of node/quorum/witness/pair/round.h, in
+ * the world of tests/model/tiebreaker.pml. Each write, request and message may be late by any
+ * number of steps, and the facts that only advise a node are drawn at random. The seeds are
+ * fixed. */
 #include <criterion/criterion.h>
 
 #include "node/quorum/witness/pair/round.h"

@@ -1,4 +1,5 @@
-/* Reads one request of the daemon, and writes the answer (node/quorum/witness/pair/store_protocol.h). */
+/* Reads one request of the daemon, and writes the answer
+ * (node/quorum/witness/pair/store_protocol.h). */
 #include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <signal.h>
