@@ -2,7 +2,13 @@
 # example, as one zip in build/windows. The DLL has the sources of libclusapi.so, except those that
 # need Linux; this directory takes their place. The Makefile includes this file.
 
-WINDOWS_CC     ?= x86_64-w64-mingw32-gcc-win32
+# WINDOWS_CC compiles the DLL's sources, and must be GCC 15 or later. Where Debian's is older,
+# scripts/deps installs that of conda-forge. Its runtime is made for the Universal C Runtime, which
+# Windows Server 2012 lacks. So the headers of Windows are always Debian's, and Debian's compiler
+# links, with its own libraries: the DLL then needs only msvcrt.dll.
+WINDOWS_LD     ?= x86_64-w64-mingw32-gcc-win32
+WINDOWS_ROOT   ?= /usr/x86_64-w64-mingw32
+WINDOWS_CC     ?= $(or $(wildcard /opt/holdfast-mingw/bin/x86_64-w64-mingw32-gcc),$(WINDOWS_LD))
 WINDOWS_CFLAGS ?= -O2
 WINDOWS        := build/windows
 WINDOWS_KIT    := $(WINDOWS)/ClusAPI
@@ -38,9 +44,10 @@ $(WINDOWS)/headers: $(DLL_HEADERS) $(FALLBACK_SOURCES)
 # 0x0602 is Server 2012: newer functions are not declared. uthash and msgpack-c are only headers,
 # so this machine's own serve.
 DLL_COMPILER := $(WINDOWS_CC) -I. -I$(WINDOWS)/prelude -Iclients/clusapi/dll/posix -I$(WINDOWS_KIT)/include \
+    --sysroot=$(WINDOWS_ROOT) -idirafter$(WINDOWS_ROOT)/include \
     $(patsubst -I%,-idirafter%,$(sort $(LIB_CPPFLAGS) -I/usr/include)) \
     -D_GNU_SOURCE -D_WIN32_WINNT=0x0602 -DWIN32_LEAN_AND_MEAN -DCERT_CHAIN_PARA_HAS_EXTRA_FIELDS \
-    $(filter -std=% -W%,$(OWN_CFLAGS)) $(call clear_unions,$(WINDOWS_CC)) $(WINDOWS_CFLAGS)
+    $(filter -std=% -fzero-init-padding-bits=% -W%,$(OWN_CFLAGS)) $(WINDOWS_CFLAGS)
 # Reading windows.h takes longer than compiling most sources, so it is precompiled.
 DLL_PRELUDE := $(WINDOWS)/prelude/prelude.h.gch
 $(DLL_PRELUDE): COMPILER = $(DLL_COMPILER)
@@ -60,7 +67,7 @@ $(WINDOWS)/ClusAPI.def: $(CLUSTER_HEADERS)
 
 $(WINDOWS_KIT)/ClusAPI.dll: $(DLL_OBJECTS) $(WINDOWS)/ClusAPI.def
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(WINDOWS_CC) -shared -static -s -Wl,--no-insert-timestamp,--out-implib,$(@:.dll=.lib) \
+	$(Q)$(WINDOWS_LD) -shared -static -s -Wl,--no-insert-timestamp,--out-implib,$(@:.dll=.lib) \
 	    -o $@ $^ -lwinhttp -lcrypt32 -lbcrypt -lws2_32
 
 # Windows' own import libraries take ResUtil* and some other functions from RESUTILS.dll. This one
@@ -70,12 +77,12 @@ $(WINDOWS)/RESUTILS.def: $(WINDOWS)/ClusAPI.def
 
 $(WINDOWS_KIT)/RESUTILS.dll: $(WINDOWS)/RESUTILS.def | $(WINDOWS)/headers
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(WINDOWS_CC) -shared -nostdlib -s -Wl,--no-insert-timestamp,--entry=0 -o $@ $<
+	$(Q)$(WINDOWS_LD) -shared -nostdlib -s -Wl,--no-insert-timestamp,--entry=0 -o $@ $<
 
 WINDOWS_EXAMPLE := docs/examples/offline_demo.c
 $(WINDOWS_KIT)/offline_demo.exe: $(WINDOWS_EXAMPLE) $(WINDOWS_KIT)/ClusAPI.dll $(WINDOWS)/headers
 	@$(if $(V),,echo "  LINK  $@")
-	$(Q)$(WINDOWS_CC) $(WINDOWS_CFLAGS) -municode -s -Wl,--no-insert-timestamp \
+	$(Q)$(WINDOWS_LD) $(WINDOWS_CFLAGS) -municode -s -Wl,--no-insert-timestamp \
 	    -I$(WINDOWS_KIT)/include -o $@ $< $(WINDOWS_KIT)/ClusAPI.lib
 
 WINDOWS_TEXTS := LICENSE LICENSE.GPL clients/clusapi/dll/README.txt $(WINDOWS_EXAMPLE)
