@@ -96,14 +96,16 @@ $(if $(filter %.in,$(call field,2,$(1))),$(Q)$(FILL_IN) $(DESTDIR)$(call field,3
 
 endef
 
-.PHONY: install install-build install-files $(SETS:%=install-%) uninstall deb portable image dist
+.PHONY: install install-build install-compiled install-files $(SETS:%=install-%) uninstall deb portable image dist
 install:
-	@$(MAKE) --no-print-directory -q install-build || scripts/deps --check
+	@$(MAKE) --no-print-directory -q install-compiled || scripts/deps --check
 	@+$(SUBMAKE) install-build || { $(GIVE_BACK); exit 1; }
 	@$(GIVE_BACK)
 	@$(MAKE) --no-print-directory install-files
 	@$(if $(DESTDIR),,packaging/installed $(PREFIX) $(LIBDIR) $(PYTHONDIR))
-install-build: build faults-build manuals
+# Only this part needs the compiler, which root may lack.
+install-compiled: build faults-build manuals
+install-build: install-compiled
 # Up to version 0.4.0, the login helper was in PRIVATEDIR. The link serves a unit that still says so:
 # one that systemd has not reloaded yet, or an administrator's copy.
 install-files: $(SETS:%=install-%)

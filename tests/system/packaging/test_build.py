@@ -46,21 +46,27 @@ def test_a_distributions_hardening_takes_the_place_of_ours(tmp_path, variable, v
     assert ("-D_FORTIFY_SOURCE=2" in compiler_line(tmp_path, **{variable: value})) == ours
 
 
-@pytest.mark.parametrize("version, words, builds", [
-    (19, [], False), (19, ["MODE=debug"], False), (20, [], True),
-    (19, ["MODE=fuzz"], True), (19, ["CFLAGS=-fsyntax-only"], True)])
-def test_a_clang_that_does_not_clear_unions_is_refused(tmp_path, version, words, builds):
-    done = run("make", "-n", f"BUILD={tmp_path}", f"CC=cc -D__clang_major__={version}", *words,
-               tmp_path / "base/version.o")
-    assert (done.returncode == 0) == builds, done.stderr
-    assert ("Set CC to GCC, or to clang 20 or later." in done.stderr) != builds
+def write_program(path, script):
+    path.write_text(f"#!/bin/sh\n{script}\n")
+    path.chmod(0o755)
 
 
-def test_an_old_clang_does_not_hinder_installing_what_gcc_has_built(tmp_path):
-    build = ["make", f"BUILD={tmp_path}", tmp_path / "base/version.o"]
-    assert run(*build).returncode == 0
-    done = run(*build, "install-docs", f"DESTDIR={tmp_path}/stage", CC="cc -D__clang_major__=19")
-    assert done.returncode == 0, done.stderr
+def test_installing_what_is_built_needs_no_compiler(tmp_path):
+    """Two files stand for the programs, and for the site, which `make` does not build."""
+    (tmp_path / "goals.mk").write_text(
+        "install-compiled: $(BUILD)/base/version.o\n"
+        "install-build: install-compiled\n\ttouch $(BUILD)/site\n"
+        "install-files:\n\ttouch $(BUILD)/installed\n")
+    recipe = re.search(r"(?m)^install:\n(\t.*\n)+", (TOP / "packaging/install.mk").read_text())[0]
+    makefile = tmp_path / "Makefile"
+    makefile.write_text((TOP / "Makefile").read_text().replace(
+        "include packaging/install.mk", f"{recipe}include {tmp_path}/goals.mk"))
+    make = ["make", "-f", makefile, f"MAKE=make -f {makefile}", f"BUILD={tmp_path}",
+            f"DESTDIR={tmp_path}/stage"]
+    assert "needs GCC 16" in run(*make, "install", CC="holdfast-none").stderr
+    assert run(*make, tmp_path / "base/version.o").returncode == 0
+    done = run(*make, "install", CC="holdfast-none")
+    assert done.returncode == 0 and (tmp_path / "installed").exists(), done.stderr
 
 
 def test_other_flags_compile_again_but_not_for_installing(tmp_path):
@@ -142,8 +148,7 @@ def machine_without_libraries(tmp_path):
     """The variables for a machine on which pkg-config finds nothing, and apt notes its calls."""
     for name, text in {"apt-get": f'echo "$*" >>{tmp_path}/asked; exit 1', "apt-cache": "",
                        "id": "echo 0"}.items():
-        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
-        (tmp_path / name).chmod(0o755)
+        write_program(tmp_path / name, text)
     return {"PATH": f"{tmp_path}:{os.environ['PATH']}", "PKG_CONFIG_LIBDIR": str(tmp_path),
             "PKG_CONFIG_PATH": ""}
 
@@ -155,6 +160,50 @@ def test_a_target_names_what_is_missing_and_installs_nothing(tmp_path, lacking, 
     assert done.returncode != 0 and not (tmp_path / "asked").exists()
     assert "the library libuv\n" in done.stderr and "    make deps" in done.stderr
     assert re.search(r"apt-get install .*libuv1-dev", done.stderr)
+
+
+@pytest.mark.parametrize("target", ["all", "run", "test", "deps"])
+@pytest.mark.parametrize("compiler, reason", [
+    ("cc -U__GNUC__ -D__GNUC__=15", "is GCC 15"), ("cc -D__clang__", "is not GCC"),
+    ("holdfast-none", "holdfast-none is not found")])
+def test_another_compiler_is_refused_in_one_message(tmp_path, lacking, target, compiler, reason):
+    done = run("make", target, f"BUILD={tmp_path}/build", CC=compiler, **lacking)
+    assert done.returncode != 0 and not (tmp_path / "asked").exists()
+    assert done.stdout == "" and done.stderr.count("scripts/deps:") == 1
+    for words in ("needs GCC 16 or later", reason, "Debian 14", "    micromamba create"):
+        assert words in done.stderr
+
+
+def only_programs(directory, *names):
+    """A PATH with these programs, and with those that scripts/deps needs to look around."""
+    for name in ("bash", "cat", "dirname", "realpath", "xargs", "echo", "id", *names):
+        if not (directory / name).exists():
+            (directory / name).symlink_to(shutil.which(name))
+    return str(directory)
+
+
+@pytest.mark.parametrize("known, status, words", [
+    ("gcc", 3, "there is no cc, and apt's GCC is older"),
+    ("gcc|gcc-16", 1, "--no-install-recommends gcc-16 gcc libc6-dev")])
+def test_a_missing_compiler_comes_from_apt_only_if_that_is_new_enough(tmp_path, lacking, known,
+                                                                      status, words):
+    write_program(tmp_path / "apt-cache", f"case $2 in {known}) echo Candidate: 1 ;; esac")
+    done = run("scripts/deps", "--check", PATH=only_programs(tmp_path))
+    assert done.returncode == status and words in done.stderr, done.stderr
+
+
+def test_the_linters_refuse_an_older_node(tmp_path, lacking):
+    write_program(tmp_path / "node", "echo v24.1.0")
+    done = run("scripts/deps", "--lint", **lacking)
+    assert done.returncode == 3 and not (tmp_path / "asked").exists()
+    assert "has v24.1.0" in done.stderr and "conda-forge nodejs=26\n" in done.stderr
+
+
+@pytest.mark.parametrize("version, taken", [(14, False), (15, True)])
+def test_the_dll_needs_mingw_15(version, taken):
+    done = run("scripts/deps", "--check", "--windows",
+               WINDOWS_CC=f"cc -U__GNUC__ -D__GNUC__={version}")
+    assert ("conda-forge gcc_impl_win-64" not in done.stderr) == taken
 
 
 def test_only_three_targets_install():
@@ -172,10 +221,8 @@ def test_only_three_targets_install():
 
 
 def test_a_machine_with_dnf_gets_its_command(tmp_path):
-    for tool in ("bash", "cat", "id"):
-        (tmp_path / tool).symlink_to(shutil.which(tool))
     (tmp_path / "dnf").symlink_to(shutil.which("false"))
-    done = run("scripts/deps", PATH=str(tmp_path))
+    done = run("scripts/deps", PATH=only_programs(tmp_path, "cc"))
     assert done.returncode == 1
     assert re.search(r"dnf install .*libuv-devel", done.stderr), done.stderr
 
@@ -199,7 +246,7 @@ def test_each_kind_of_probe_finds_a_lack(tmp_path):
     text = (TOP / "scripts/deps").read_text()
     rows = "".join(f"build|{kind} holdfast-none|for-{kind}|\n"
                    for kind in ("program", "library", "header", "python", "file"))
-    (tmp_path / "deps").write_text(text.replace("build|compiler|", f"{rows}build|compiler|"))
+    (tmp_path / "deps").write_text(text.replace("build|program make|", f"{rows}build|program make|"))
     done = run("bash", tmp_path / "deps", "--check")
     assert "for-program for-library for-header for-python for-file\n" in done.stderr
 

@@ -134,3 +134,20 @@ def test_deps_uses_sudo_wherever_it_works(checkout: Checkout, sudo: str, termina
     done = checkout.run("scripts/deps", terminal=terminal, UID_HERE="1000", SUDO=sudo)
     assert done.returncode == 1 and "    sudo make deps\n" in done.stderr
     assert set(checkout.calls()) == ({"apt-get as 0"} if installs else set())
+
+
+def test_the_compiler_need_not_be_in_the_path_of_sudo(checkout: Checkout) -> None:
+    shutil.copy(TOP / "scripts/deps", checkout.top / "scripts/deps")
+    checkout.write("bin/pkg-config", '[ "$2" != libuv ]')
+    checkout.write("bin/cc", f'[ "$UID_HERE" != 0 ] && exec {shutil.which("cc")} "$@"')
+    done = checkout.run("scripts/deps", UID_HERE="1000", SUDO="free")
+    assert "apt-get as 0" in checkout.calls() and "needs GCC" not in done.stderr
+
+
+def test_an_older_compiler_is_refused_before_sudo_asks(checkout: Checkout) -> None:
+    shutil.copy(TOP / "scripts/deps", checkout.top / "scripts/deps")
+    checkout.write("bin/sudo", "echo sudo >>calls; exit 1")
+    done = checkout.run("make", "run", "CC=cc -U__GNUC__ -D__GNUC__=12", terminal=True,
+                        UID_HERE="1000")
+    assert done.returncode != 0 and checkout.calls() == []
+    assert done.stderr.count("needs GCC 16") == 1
