@@ -35,25 +35,10 @@ ifneq ($(MODE),release)
 override UNOPTIMIZED :=
 endif
 
-# The code relies on an initializer to clear all of a union, as in `struct command`. Since its
-# version 15, GCC clears only the member that is named, unless it gets this option. Older versions
-# clear all, and refuse the option. $(call clear_unions,COMPILER)
-clear_unions = $(shell $(1) -Werror -fzero-init-padding-bits=all -E -xc /dev/null >/dev/null 2>&1 && \
-    echo -fzero-init-padding-bits=all)
-
-# clang clears all only since its version 20, and no option makes an older one do so:
-# -ftrivial-auto-var-init misses compound literals. Such a clang may still check the syntax, and
-# build in the mode of the fuzzers. Only recipes that compile expand REFUSE_OLD_CLANG, so installing
-# what another compiler has built still works.
-ifeq ($(filter fuzz,$(MODE))$(filter -fsyntax-only,$(CFLAGS)),)
-IS_OLD_CLANG := $(shell exec 2>/dev/null; \
-    [ "$$(echo __clang_major__ | $(CC) -E -P -xc - | tail -n 1)" -lt 20 ] && echo yes)
-endif
-REFUSE_OLD_CLANG = $(if $(IS_OLD_CLANG),$(error $(CC) cannot build Holdfast: clang before version 20 \
-    leaves parts of a union uninitialized. Set CC to GCC, or to clang 20 or later))
-
-# gnu2x is C23. Unlike gnu23, that name is also known to the compilers of Debian 12.
-LANGUAGE_FLAGS := -std=gnu2x $(call clear_unions,$(CC))
+# The code relies on an initializer to clear all of a union, as in `struct command`. GCC clears only
+# the member that is named, unless it gets this option. clang builds the fuzzers: it clears all, and
+# does not know the option.
+LANGUAGE_FLAGS := -std=gnu23 $(if $(filter fuzz,$(MODE)),,-fzero-init-padding-bits=all)
 
 OWN_CPPFLAGS := -I. -D_GNU_SOURCE
 OWN_CFLAGS   := $(LANGUAGE_FLAGS) -pthread -fno-omit-frame-pointer -fvisibility=hidden -fPIC \
@@ -81,14 +66,9 @@ $(BUILD)/base/%.o $(BUILD)/groupmgr/%.o: LAST += -O1
 # By this symbol the benchmarks know the build, and refuse it: tests/lib/optimized.py.
 $(OUT)/holdfastd: private LINK_FLAGS = -Wl,--defsym=holdfast_is_unoptimized=0
 endif
-OWN_CFLAGS   += -fstack-protector-strong
+# -fhardened would warn about each of its parts that the caller's flags override, or that -O0 rules out.
+OWN_CFLAGS   += -fhardened -Wno-hardened
 OWN_LDFLAGS  += -Wl,-z,relro,-z,now
-# _FORTIFY_SOURCE needs the optimizer, and a distribution may set a level of its own.
-ifeq ($(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),)
-ifneq ($(filter-out -O0,$(lastword $(filter -O%,$(CFLAGS)))),)
-OWN_CPPFLAGS += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
-endif
-endif
 endif
 
 # --------------------------------------------------------------- libraries
@@ -117,7 +97,7 @@ OWN_CPPFLAGS += $(patsubst -I%,-isystem %,$(sort $(filter-out -I/usr/include,$(L
 
 # ----------------------------------------------------------------- recipes
 # FIRST and LAST are flags of single objects.
-COMPILER = $(REFUSE_OLD_CLANG)$(CC) $(FIRST) $(OWN_CPPFLAGS) $(CPPFLAGS) $(OWN_CFLAGS) $(CFLAGS) $(LAST)
+COMPILER = $(CC) $(FIRST) $(OWN_CPPFLAGS) $(CPPFLAGS) $(OWN_CFLAGS) $(CFLAGS) $(LAST)
 define compile
 @mkdir -p $(@D)
 @$(if $(V),,echo "  CC    $@")
@@ -275,15 +255,12 @@ $(BUILD)/clients/web/schemas.o: api/generate.py api/reference.txt clients/web/re
 	$(Q)api/generate.py --schemas > $(@:.o=.c)
 	$(Q)$(COMPILER) -c -o $@ $(@:.o=.c)
 
-# The assembler includes this file, so the compiler does not list it as a dependency.
-$(BUILD)/resources/inspect/discovery/known_programs.o: resources/inspect/discovery/known_programs.json
-
 # The files of the page, as a table in C. Directories are listed, too, so that a removal counts.
 $(BUILD)/clients/web/page.o: scripts/embed clients/web/assets.h $(shell find clients/web/page 2>/dev/null) $(BUILD)/flags
 	@mkdir -p $(@D)
 	@$(if $(V),,echo "  EMBED $@")
 	$(Q)scripts/embed clients/web/page > $(@:.o=.c)
-	$(Q)$(COMPILER) -c -o $@ $(@:.o=.c)
+	$(Q)$(COMPILER) --embed-dir=. -c -o $@ $(@:.o=.c)
 
 # For use from the tree; `make install` writes one for $(PREFIX).
 VERSION = $(shell sed -n 's/.*define HOLDFAST_VERSION "\(.*\)"/\1/p' base/version.h)

@@ -9,17 +9,9 @@
 #include "base/memory.h"
 #include "base/value.h"
 
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define ARENA_SANITIZED 1
-#endif
-#elif defined(__SANITIZE_ADDRESS__)
-#define ARENA_SANITIZED 1
-#endif
-
 /* Make each piece a chunk of its own, so that the sanitizer sees a write past the end of a
  * piece. */
-#ifdef ARENA_SANITIZED
+#if __has_feature(address_sanitizer)
 #define ARENA_CHUNK_BYTES ((size_t)1)
 #define ARENA_SMALL_BYTES ((size_t)1)
 #else

@@ -11,7 +11,7 @@
 /* Pacemaker's tools take the word after an option as its optional argument; getopt does not. */
 static const char *option_argument(const struct tool_call *c, int letter, const char *letters)
 {
-    bool is_optional = strstr(letters, (char[]){(char)letter, ':', ':', '\0'}) != NULL;
+    bool is_optional = strstr(letters, ((char[]){(char)letter, ':', ':', '\0'})) != NULL;
 
     if (optarg == NULL && is_optional && optind < c->argc && c->argv[optind][0] != '-')
         return c->argv[optind++];

@@ -21,7 +21,7 @@ def with_rules_of(top, program):
     sources = [source for part in ("groupmgr/**/*.c", "base/**/*.c", "net/msgpack*.c")
                for source in sorted(top.glob(part))]
     parts = [top / "build/release" / s.relative_to(top).with_suffix(".o") for s in sources]
-    subprocess.run(["gcc", "-std=gnu2x", "-D_GNU_SOURCE", f"-I{top}", "-pthread", "-o", program,
+    subprocess.run(["gcc", "-std=gnu23", "-D_GNU_SOURCE", f"-I{top}", "-pthread", "-o", program,
                     TOP / "tests/system/upgrade/apply.c", *parts, "-luv", "-lmsgpackc", "-lexpat",
                     "-lm"], check=True)
     return program

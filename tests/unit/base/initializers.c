@@ -1,4 +1,4 @@
-/* What the code expects of the compiler's initializers: see `clear_unions` in the Makefile. */
+/* What the code expects of the compiler's initializers: see LANGUAGE_FLAGS in the Makefile. */
 #include <criterion/criterion.h>
 #include <string.h>
 
