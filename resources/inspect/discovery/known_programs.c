@@ -4,18 +4,16 @@
 
 #include "base/format/json.h"
 
-__asm__(".pushsection .rodata\n"
-        "known_programs_json: .incbin \"resources/inspect/discovery/known_programs.json\"\n"
-        ".byte 0\n"
-        ".popsection");
-extern const char known_programs_json[] __attribute__((visibility("hidden")));
+static const char known_programs_json[] = {
+#embed "known_programs.json"
+};
 
 const struct value *known_list(const char *name, struct arena *a)
 {
     const struct value *all = NULL;
     const char *why;
 
-    json_read(known_programs_json, strlen(known_programs_json), a, &all, &why);
+    json_read(known_programs_json, sizeof known_programs_json, a, &all, &why);
     assert(value_get_array(all, name) != NULL);
     return value_get_array(all, name);
 }
