@@ -10,7 +10,7 @@ from paths import TOP
 pytestmark = pytest.mark.long
 
 NEEDED = ["Makefile", "packaging/install.mk", "scripts/lint", ".clang-format", ".clang-tidy",
-          ".flake8"]
+          ".flake8", "biome.jsonc", "tsconfig.json"]
 
 OLD_C = """int old(int *p);
 
@@ -18,6 +18,34 @@ int old(int *p)
 {
     int unset;
     return unset + *p;
+}
+"""
+C23 = """\
+#include <stdckdint.h>
+#include <stdint.h>
+
+#define AUTO_BUFFER [[gnu::cleanup(buffer_release)]]
+
+enum side : uint8_t { LEFT, RIGHT };
+
+struct buffer {
+    char *text;
+};
+
+void buffer_release(struct buffer *b);
+[[nodiscard]] int buffer_add(struct buffer *b, const unsigned char *bytes, enum side side);
+
+static const unsigned char OLD[] = {
+#embed "old.c"
+};
+
+[[nodiscard]] static int fill(void *, int count)
+{
+    constexpr int MORE = 2;
+    AUTO_BUFFER struct buffer b = {.text = nullptr};
+    bool overflows = ckd_add(&count, count, MORE);
+
+    return overflows ? -1 : buffer_add(&b, OLD, LEFT);
 }
 """
 # Each fault stands in a line of its own, which names the check that has to find it.
@@ -67,7 +95,8 @@ rm $2
     "fault.js": f"""\
 /** @type {{(n: number) => string}} */
 export const fault = n => n; // TS2322
-export const  spaced = 1; // js-beautify
+export const  spaced = 1; // layout
+export const loose = spaced == 2 * spaced; // noDoubleEquals
 export const wide = '{"x" * 80}'; // width
 """,
     "tool": """\
@@ -135,7 +164,8 @@ def repository(tmp_path):
     for name in NEEDED:
         (tmp_path / name).parent.mkdir(exist_ok=True)
         shutil.copy(TOP / name, tmp_path / name)
-    write(tmp_path, {"old.c": OLD_C, ".gitignore": "/build/\n/scripts/lint\n"})
+    write(tmp_path, {"old.c": OLD_C, ".gitignore": "/build/\n/node_modules\n/scripts/lint\n"})
+    (tmp_path / "node_modules").symlink_to(TOP / "node_modules")
     git(tmp_path, "init", "-q")
     commit(tmp_path, "FIRST", "BASE")
     return tmp_path
@@ -148,14 +178,28 @@ def test_the_analyzer_finds_its_faults_in_what_has_changed(repository):
         assert findings(lint(repository)) == planted(in_c)
 
 
+def test_the_two_halves_find_what_the_whole_finds(repository):
+    files = {"fault.c": FAULTS["fault.c"]}
+    write(repository, files)
+    in_format = {fault for fault in planted(files) if fault[2] == "clang-format"}
+    assert findings(lint(repository, "--quick")) == in_format
+    assert findings(lint(repository, "--analyze")) == planted(files) - in_format
+
+
+def test_the_features_of_c23_are_accepted(repository):
+    write(repository, {"modern.c": C23})
+    done = lint(repository)
+    assert done.returncode == 0 and "clang-tidy 1" in done.stdout, done.stdout + done.stderr
+
+
 def test_the_other_tools_find_their_faults_in_newer_files_that_have_not_changed(repository):
     write(repository, FAULTS)
     commit(repository, "BASE")
     done = lint(repository)
     assert findings(done) == {fault for fault in planted(FAULTS)
                               if not fault[2].startswith(("clang-analyzer-", "bugprone-"))}
-    assert done.stdout.endswith("; files checked: clang-format 5, flake8 3, forks 5, "
-                                "js-beautify 1, mypy 2, shellcheck 1, tsc 1, words 10\n")
+    assert done.stdout.endswith("; files checked: biome 1, clang-format 5, flake8 3, forks 5, "
+                                "layout 1, mypy 2, shellcheck 1, tsc 1, words 10\n")
 
 
 def test_unchanged_faults_of_older_files_are_left_alone(repository):
@@ -178,6 +222,24 @@ def test_an_older_file_stays_old_when_it_is_moved_and_rewritten(repository):
     commit(repository, "BASE")
     git(repository, "mv", "staged.h", "uncommitted.h")
     assert findings(lint(repository, "--words")) == {(name, 1, "words") for name in newer}
+
+
+def test_after_a_mass_move_only_the_changed_lines_count_and_includes_are_not_analyzed(repository):
+    """There are more moves than git follows by itself, and then most of one file changes."""
+    def text(n, directory):
+        return f'#include "{directory}/some.h"\n\nint  badly_formatted_since_long_ago_{n};\n'
+
+    git(repository, "config", "diff.renameLimit", "2")
+    write(repository, {f"before/{n}.c": text(n, "before") for n in range(5)})
+    commit(repository, "FIRST", "BASE")
+    shutil.rmtree(repository / "before")
+    write(repository, {f"after/moved_{n}.c": text(n, "after") for n in range(5)})
+    commit(repository)
+    includes = "".join(f"#include <some/long/name/{n}.h>\n" for n in range(9))
+    write(repository, {"after/moved_0.c": includes + "\n" + text(0, "after")})
+    commit(repository)
+    done = lint(repository)
+    assert done.stdout == "lint: no findings; files checked: clang-format 5, forks 5, words 5\n"
 
 
 def test_files_or_a_base_limit_the_run(repository):
@@ -218,6 +280,18 @@ def test_format_rewrites_newer_files_and_the_changed_lines_of_older_ones(reposit
     assert (repository / "old.c").read_text() == "int  kept;\nint come;\n"
     assert (repository / "less.c").read_text() == "int  kept;\n"
     assert (repository / "newer.c").read_text() == "int all;\n"
+
+
+def test_format_keeps_the_lines_of_javascript_and_downloads_nothing(repository, monkeypatch):
+    write(repository, {"page.js": "f('é',1,\n2,  () => {});\n\n",
+                       "bin/npm": f"#!/bin/sh\ntouch {repository}/called\n"})
+    (repository / "bin/npm").chmod(0o755)
+    (repository / "tsconfig.json").unlink()  # Without a project, the server wants types.
+    monkeypatch.setenv("PATH", str(repository / "bin"), prepend=":")
+    monkeypatch.setenv("XDG_CACHE_HOME", str(repository / "build"))
+    assert lint(repository, "--format").returncode == 0
+    assert (repository / "page.js").read_text() == "f('é', 1,\n    2, () => {});\n"
+    assert not (repository / "called").exists()
 
 
 def test_dialect_is_refused_in_new_prose_and_in_the_whole_manual(repository):
