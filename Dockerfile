@@ -38,7 +38,7 @@ RUN [ -z "$PACKAGES" ] || { apt-get update \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log; }
 COPY --from=build /out /
 # As base/version.h has it.
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 LABEL org.opencontainers.image.title="Holdfast" \
       org.opencontainers.image.description="A failover cluster manager: one node" \
       org.opencontainers.image.version="$VERSION" \
