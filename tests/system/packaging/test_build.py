@@ -38,12 +38,15 @@ def test_the_callers_flags_come_after_those_that_the_build_needs(tmp_path):
         assert line.index("-fPIC") < line.index("-O3")
 
 
-@pytest.mark.parametrize("variable, value, ours", [
-    ("CPPFLAGS", "", True), ("CFLAGS", "-O2 -O0", False),
-    ("CPPFLAGS", "-D_FORTIFY_SOURCE=3", False),
-    ("CFLAGS", "-O2 -Wp,-U_FORTIFY_SOURCE,-D_FORTIFY_SOURCE=3", False)])
-def test_a_distributions_hardening_takes_the_place_of_ours(tmp_path, variable, value, ours):
-    assert ("-D_FORTIFY_SOURCE=2" in compiler_line(tmp_path, **{variable: value})) == ours
+@pytest.mark.parametrize("variable, value, level", [
+    ("CPPFLAGS", "", "[23]"), ("CFLAGS", "-O2 -O0", ""), ("CPPFLAGS", "-D_FORTIFY_SOURCE=1", "1"),
+    ("CFLAGS", "-O2 -Wp,-U_FORTIFY_SOURCE,-D_FORTIFY_SOURCE=1", "1")])
+def test_a_distributions_hardening_takes_the_place_of_ours(tmp_path, variable, value, level):
+    """The level of -fhardened depends on the glibc for which the compiler itself was built."""
+    line = compiler_line(tmp_path, **{variable: value})
+    done = run(*line[:line.index("-MMD")], "-E", "-dM", line[-1])
+    assert (done.returncode, done.stderr) == (0, "")
+    assert re.fullmatch(level, "".join(re.findall(r"define _FORTIFY_SOURCE (.*)", done.stdout)))
 
 
 def write_program(path, script):
@@ -109,7 +112,7 @@ def test_other_modes_neither_cause_nor_get_an_unoptimized_build(tmp_path):
         return (tmp_path / inner / "flags").read_text().split()
 
     release, debug = flags_of("release", outer="debug"), flags_of("debug", outer="release")
-    assert release[:2] == debug[:2] == ["cc", "-std=gnu2x"]
+    assert release[:2] == debug[:2] == ["cc", "-std=gnu23"]
     assert (release[-2:], debug[-2:]) == (["-g1", "-O2"], ["-g1", "-O1"])
 
 
@@ -246,7 +249,7 @@ def test_each_kind_of_probe_finds_a_lack(tmp_path):
     text = (TOP / "scripts/deps").read_text()
     rows = "".join(f"build|{kind} holdfast-none|for-{kind}|\n"
                    for kind in ("program", "library", "header", "python", "file"))
-    (tmp_path / "deps").write_text(text.replace("build|program make|", f"{rows}build|program make|"))
+    (tmp_path / "deps").write_text(text.replace("build|program ar|", f"{rows}build|program ar|"))
     done = run("bash", tmp_path / "deps", "--check")
     assert "for-program for-library for-header for-python for-file\n" in done.stderr
 
