@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_API_CALLS_H
 #define HOLDFAST_API_CALLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_API_PACKED_H
 #define HOLDFAST_API_PACKED_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /* Append the compressed form of `plain`, which is below 2 GiB, to `out`. */

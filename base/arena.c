@@ -1,6 +1,5 @@
 /* The arena of base/value.h: chunks in a list, the newest first. */
 #include <assert.h>
-#include <stdalign.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -22,7 +22,6 @@
 #ifndef HOLDFAST_BASE_CLOCK_H
 #define HOLDFAST_BASE_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Timers are set early by an eighth of the wait: Linux slews by a tenth at most. */

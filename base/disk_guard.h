@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_BASE_DISK_GUARD_H
 #define HOLDFAST_BASE_DISK_GUARD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The fencing that the user asks for: the values of the property DiskFencing. */

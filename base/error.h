@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_BASE_ERROR_H
 #define HOLDFAST_BASE_ERROR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Defines ERROR_... as an enum; base/error_list.h is the table itself. Include this header before

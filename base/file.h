@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_BASE_FILE_H
 #define HOLDFAST_BASE_FILE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/bytes.h"

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_BASE_GUID_H
 #define HOLDFAST_BASE_GUID_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The numbers are those of CLUS_OBJECT_... in the Windows API. */

@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_BASE_KEY_ID_H
 #define HOLDFAST_BASE_KEY_ID_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

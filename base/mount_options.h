@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_BASE_MOUNT_OPTIONS_H
 #define HOLDFAST_BASE_MOUNT_OPTIONS_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Return whether the comma-separated `list` contains `word`. */

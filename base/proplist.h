@@ -34,7 +34,6 @@
 #ifndef HOLDFAST_BASE_PROPLIST_H
 #define HOLDFAST_BASE_PROPLIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

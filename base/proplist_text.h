@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_BASE_PROPLIST_TEXT_H
 #define HOLDFAST_BASE_PROPLIST_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_BASE_TIMER_UNIT_H
 #define HOLDFAST_BASE_TIMER_UNIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,6 @@
 #ifndef HOLDFAST_BASE_VALUE_H
 #define HOLDFAST_BASE_VALUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -19,7 +19,6 @@
 #ifndef HOLDFAST_CONSENSUS_APPLY_QUEUE_H
 #define HOLDFAST_CONSENSUS_APPLY_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

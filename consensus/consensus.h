@@ -13,7 +13,6 @@
 #ifndef HOLDFAST_CONSENSUS_CONSENSUS_H
 #define HOLDFAST_CONSENSUS_CONSENSUS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

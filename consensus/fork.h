@@ -15,7 +15,6 @@
 #ifndef HOLDFAST_CONSENSUS_FORK_H
 #define HOLDFAST_CONSENSUS_FORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct consensus;

@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_CONSENSUS_OFFLINE_LOG_H
 #define HOLDFAST_CONSENSUS_OFFLINE_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,8 +10,6 @@
 #ifndef HOLDFAST_GROUPMGR_CHECK_H
 #define HOLDFAST_GROUPMGR_CHECK_H
 
-#include <stdbool.h>
-
 #include "groupmgr/groupmgr.h"
 
 struct cluster;

@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_GROUPMGR_SLEEPING_RULES_H
 #define HOLDFAST_GROUPMGR_SLEEPING_RULES_H
 
-#include <stdbool.h>
-
 #include "groupmgr/groupmgr.h"
 
 struct cluster;

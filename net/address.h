@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_NET_ADDRESS_H
 #define HOLDFAST_NET_ADDRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct address {

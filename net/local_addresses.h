@@ -4,7 +4,6 @@
 #define HOLDFAST_NET_LOCAL_ADDRESSES_H
 
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "net/address.h"

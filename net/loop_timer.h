@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_NET_LOOP_TIMER_H
 #define HOLDFAST_NET_LOOP_TIMER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

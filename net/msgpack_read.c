@@ -1,6 +1,5 @@
 /* Reads MessagePack: the scan that finds the end of an object in a stream, and the decoder. */
 #include <assert.h>
-#include <stdbool.h>
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -11,7 +11,6 @@
 #define HOLDFAST_NET_NAME_CACHE_H
 
 #include <netdb.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { NAME_CACHE_POLL_MS = 5 };

@@ -3,7 +3,6 @@
 #define HOLDFAST_NET_RESOLVE_H
 
 #include <netdb.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Look `host` up, waiting at most `timeout_ms`. Blocks. Returns NULL with the

@@ -4,7 +4,6 @@
 #define HOLDFAST_NET_SOCKET_H
 
 #include <netdb.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/un.h>
 

@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_NET_SOURCE_ADDRESS_H
 #define HOLDFAST_NET_SOURCE_ADDRESS_H
 
-#include <stdbool.h>
-
 #include "net/address.h"
 
 /* Get the address, without a port, from which this machine sends to `other`. Returns false if

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_NODE_DAEMON_H
 #define HOLDFAST_NODE_DAEMON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -6,8 +6,6 @@
 #ifndef HOLDFAST_NODE_DAEMON_SUPERVISOR_H
 #define HOLDFAST_NODE_DAEMON_SUPERVISOR_H
 
-#include <stdbool.h>
-
 /* Run `worker(data)` in a child process. Restart the child at once when it exits, unless it stopped
  * gracefully or permanently (EXIT_... of daemon.h). If the child keeps failing within a second, or
  * cannot be started, its starts are at least 100 ms apart. This interval doubles each time, up to 5

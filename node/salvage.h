@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_NODE_SALVAGE_H
 #define HOLDFAST_NODE_SALVAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct config;

@@ -6,8 +6,6 @@
 #ifndef HOLDFAST_BASE_FORMAT_CONFIG_TEXT_H
 #define HOLDFAST_BASE_FORMAT_CONFIG_TEXT_H
 
-#include <stdbool.h>
-
 /* The configuration file of this machine's own node, unless --config names another one. */
 #define CONFIG_DEFAULT "/etc/holdfast/holdfast.conf"
 

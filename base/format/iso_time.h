@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_BASE_FORMAT_ISO_TIME_H
 #define HOLDFAST_BASE_FORMAT_ISO_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parse a time. The date defaults to that of `now_ms`, and the zone to the local one. */

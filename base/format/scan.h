@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_BASE_FORMAT_SCAN_H
 #define HOLDFAST_BASE_FORMAT_SCAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,6 +1,5 @@
 #include "base/format/shell_quote.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_BASE_FORMAT_TOML_STRING_H
 #define HOLDFAST_BASE_FORMAT_TOML_STRING_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /* Return whether a string must have this code point as an escape. */

@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_BASE_LOG_FILE_H
 #define HOLDFAST_BASE_LOG_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct log_loss {        /* Counts lost log lines. Initialize it with zeros. */

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_BASE_LOG_JOURNALD_H
 #define HOLDFAST_BASE_LOG_JOURNALD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Send a log line to journald; `len` includes the newline. Returns false if journald has not

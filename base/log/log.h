@@ -8,7 +8,6 @@
 #define HOLDFAST_BASE_LOG_LOG_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum log_level { LOG_DEBUG_, LOG_INFO_, LOG_WARN_, LOG_ERROR_ };

@@ -16,7 +16,6 @@
 #ifndef HOLDFAST_BASE_LOG_WRITER_H
 #define HOLDFAST_BASE_LOG_WRITER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

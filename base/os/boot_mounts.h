@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_BASE_OS_BOOT_MOUNTS_H
 #define HOLDFAST_BASE_OS_BOOT_MOUNTS_H
 
-#include <stdbool.h>
-
 /* Return whether /etc/fstab, an enabled mount unit, an automounter or a container's engine mounts
  * the canonical path `point`. `root` is "", or for tests a directory with the system's files. */
 bool mount_returns_after_boot(const char *root, const char *point);

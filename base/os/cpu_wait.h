@@ -12,7 +12,6 @@
 #ifndef HOLDFAST_BASE_OS_CPU_WAIT_H
 #define HOLDFAST_BASE_OS_CPU_WAIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

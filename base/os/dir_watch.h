@@ -8,7 +8,6 @@
 #ifndef HOLDFAST_BASE_OS_DIR_WATCH_H
 #define HOLDFAST_BASE_OS_DIR_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { DIR_WATCH_MS = 3000 };

@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_BASE_OS_FORK_SNAPSHOT_H
 #define HOLDFAST_BASE_OS_FORK_SNAPSHOT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

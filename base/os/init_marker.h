@@ -13,7 +13,6 @@
 #ifndef HOLDFAST_BASE_OS_INIT_MARKER_H
 #define HOLDFAST_BASE_OS_INIT_MARKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

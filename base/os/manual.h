@@ -4,7 +4,6 @@
 #define HOLDFAST_BASE_OS_MANUAL_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "base/value.h"
 

@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_BASE_OS_PATH_WATCH_H
 #define HOLDFAST_BASE_OS_PATH_WATCH_H
 
-#include <stdbool.h>
-
 /* A zeroed struct watches nothing. */
 struct path_watch {
     char *name; /* The file's path in /proc/self/fd when the watch began. */

@@ -3,7 +3,6 @@
 #define HOLDFAST_BASE_OS_PROCESS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -13,7 +13,6 @@
 #ifndef HOLDFAST_BASE_OS_RESET_MARK_H
 #define HOLDFAST_BASE_OS_RESET_MARK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { BOOT_ID_BYTES = 64 };

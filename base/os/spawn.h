@@ -15,7 +15,6 @@
 #define HOLDFAST_BASE_OS_SPAWN_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_BASE_OS_TREE_H
 #define HOLDFAST_BASE_OS_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -13,7 +13,6 @@
 #ifndef HOLDFAST_BASE_OS_VM_PAUSE_H
 #define HOLDFAST_BASE_OS_VM_PAUSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { PAUSE_MS_MIN = 10, PAUSE_MS_UNSEEN = 23 };

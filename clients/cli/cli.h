@@ -13,7 +13,6 @@
 #ifndef HOLDFAST_CLIENTS_CLI_CLI_H
 #define HOLDFAST_CLIENTS_CLI_CLI_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_OBJECT_H
 #define HOLDFAST_CLIENTS_CLUSAPI_OBJECT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h" /* Before windows.h, whose macros have the same names. */

@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_ROUTE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_ROUTE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_SESSION_H
 #define HOLDFAST_CLIENTS_CLUSAPI_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

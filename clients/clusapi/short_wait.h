@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_SHORT_WAIT_H
 #define HOLDFAST_CLIENTS_CLUSAPI_SHORT_WAIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct short_wait {

@@ -1,6 +1,5 @@
 #include "clients/clusapi/wide.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/bytes.h"

@@ -40,7 +40,6 @@
 #define HOLDFAST_CONSENSUS_LIBRAFT_ELECTION_ROUND_H
 
 #include <raft.h>
-#include <stdbool.h>
 
 struct election_round {
     raft_time began_ms; /* When the round last seen began, */

@@ -22,7 +22,6 @@
 #define HOLDFAST_CONSENSUS_LIBRAFT_FORGET_LEADER_H
 
 #include <raft.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct forget_leader {

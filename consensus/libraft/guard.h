@@ -8,7 +8,6 @@
 #define HOLDFAST_CONSENSUS_LIBRAFT_GUARD_H
 
 #include <raft.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -33,7 +33,6 @@
 #define HOLDFAST_CONSENSUS_LIBRAFT_HEARTBEAT_PACE_H
 
 #include <raft.h>
-#include <stdbool.h>
 
 enum { PACE_CALM_MS = 10000, PACE_SERVERS_MAX = 256 };
 

@@ -16,7 +16,6 @@
 #define HOLDFAST_CONSENSUS_LIBRAFT_LONGEST_LOG_FIRST_H
 
 #include <raft.h>
-#include <stdbool.h>
 
 struct log_end {
     raft_term term; /* Term of the last entry, which raft compares first. */

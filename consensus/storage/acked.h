@@ -21,7 +21,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_ACKED_H
 #define HOLDFAST_CONSENSUS_STORAGE_ACKED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct acked;

@@ -6,7 +6,6 @@
 #include <linux/aio_abi.h>
 #include <pthread.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/eventfd.h>
 #include <sys/resource.h>

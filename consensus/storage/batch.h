@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_BATCH_H
 #define HOLDFAST_CONSENSUS_STORAGE_BATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -30,7 +30,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_CUT_H
 #define HOLDFAST_CONSENSUS_STORAGE_CUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_DISK_CHECK_H
 #define HOLDFAST_CONSENSUS_STORAGE_DISK_CHECK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_HEAP_H
 #define HOLDFAST_CONSENSUS_STORAGE_HEAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_HISTORY_H
 #define HOLDFAST_CONSENSUS_STORAGE_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

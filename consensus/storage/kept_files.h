@@ -16,7 +16,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_KEPT_FILES_H
 #define HOLDFAST_CONSENSUS_STORAGE_KEPT_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #define HOLDFAST_CONSENSUS_STORAGE_RAFT_FILES_H
 
 #include <dirent.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_ROOM_H
 #define HOLDFAST_CONSENSUS_STORAGE_ROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ROOM_SEGMENT_BYTES ((uint64_t)8 << 20)

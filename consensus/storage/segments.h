@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_CONSENSUS_STORAGE_SEGMENTS_H
 #define HOLDFAST_CONSENSUS_STORAGE_SEGMENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "consensus/storage/acked.h"

@@ -13,7 +13,6 @@
 #define HOLDFAST_CONSENSUS_TRANSPORT_INFLIGHT_H
 
 #include <raft.h>
-#include <stdbool.h>
 
 /* The latest consecutive entries that were queued on one connection. Zeroed: none. */
 struct inflight {

@@ -9,7 +9,6 @@
 #define HOLDFAST_CONSENSUS_TRANSPORT_SEND_QUEUE_H
 
 #include <raft.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -12,7 +12,6 @@
 #define HOLDFAST_CONSENSUS_TRANSPORT_WIRE_H
 
 #include <raft.h>
-#include <stdbool.h>
 
 #include "base/bytes.h"
 #include "base/value.h"

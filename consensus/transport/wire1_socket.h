@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_SOCKET_H
 #define HOLDFAST_CONSENSUS_TRANSPORT_WIRE1_SOCKET_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 #include <uv.h>
 

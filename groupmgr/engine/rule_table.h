@@ -9,8 +9,6 @@
 #ifndef HOLDFAST_GROUPMGR_ENGINE_RULE_TABLE_H
 #define HOLDFAST_GROUPMGR_ENGINE_RULE_TABLE_H
 
-#include <stdbool.h>
-
 struct cluster;
 
 /* Run the rules until nothing changes any more: an operation that begins from the queue, or as part

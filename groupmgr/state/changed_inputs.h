@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_CHANGED_INPUTS_H
 #define HOLDFAST_GROUPMGR_STATE_CHANGED_INPUTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "groupmgr/state/group_list.h"

@@ -19,7 +19,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_EFFORT_H
 #define HOLDFAST_GROUPMGR_STATE_EFFORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cluster;

@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_OBJECTS_H
 #define HOLDFAST_GROUPMGR_STATE_OBJECTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

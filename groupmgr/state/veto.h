@@ -15,8 +15,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_VETO_H
 #define HOLDFAST_GROUPMGR_STATE_VETO_H
 
-#include <stdbool.h>
-
 struct cluster;
 struct group;
 struct resource;

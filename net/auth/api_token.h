@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_NET_AUTH_API_TOKEN_H
 #define HOLDFAST_NET_AUTH_API_TOKEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/key_id.h"

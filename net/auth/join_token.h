@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_NET_AUTH_JOIN_TOKEN_H
 #define HOLDFAST_NET_AUTH_JOIN_TOKEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "net/address.h"

@@ -17,7 +17,6 @@
 #ifndef HOLDFAST_NET_AUTH_PROOF_H
 #define HOLDFAST_NET_AUTH_PROOF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef HOLDFAST_NET_AUTH_VOUCHER_H
 #define HOLDFAST_NET_AUTH_VOUCHER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

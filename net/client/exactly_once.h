@@ -15,7 +15,6 @@
 #ifndef HOLDFAST_NET_CLIENT_EXACTLY_ONCE_H
 #define HOLDFAST_NET_CLIENT_EXACTLY_ONCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "net/client/client.h"

@@ -12,7 +12,6 @@
 #ifndef HOLDFAST_NET_CLIENT_LOGIN_H
 #define HOLDFAST_NET_CLIENT_LOGIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_NET_CLIENT_LOGIN_FILE_H
 #define HOLDFAST_NET_CLIENT_LOGIN_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/key_id.h"

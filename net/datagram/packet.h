@@ -17,7 +17,6 @@
 #ifndef HOLDFAST_NET_DATAGRAM_PACKET_H
 #define HOLDFAST_NET_DATAGRAM_PACKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_NET_DATAGRAM_UDP_H
 #define HOLDFAST_NET_DATAGRAM_UDP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

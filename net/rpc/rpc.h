@@ -23,7 +23,6 @@
 #ifndef HOLDFAST_NET_RPC_RPC_H
 #define HOLDFAST_NET_RPC_RPC_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <uv.h>

@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_NET_TLS_TLS_H
 #define HOLDFAST_NET_TLS_TLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

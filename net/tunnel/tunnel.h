@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_NET_TUNNEL_TUNNEL_H
 #define HOLDFAST_NET_TUNNEL_TUNNEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #include "node/host/aio_limit.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/file.h"

@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_NODE_HOST_BACKGROUND_FILE_H
 #define HOLDFAST_NODE_HOST_BACKGROUND_FILE_H
 
-#include <stdbool.h>
-
 struct background_file;
 
 /* `dir` and `name` are borrowed until the close. `is_durable`: fsync each write. */

@@ -12,7 +12,6 @@
 #ifndef HOLDFAST_NODE_HOST_DIVERGENCE_RETRY_H
 #define HOLDFAST_NODE_HOST_DIVERGENCE_RETRY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct divergence_retry {

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_NODE_HOST_IN_CONTAINER_H
 #define HOLDFAST_NODE_HOST_IN_CONTAINER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Return whether all other processes in the container exit when `process` exits. They do if

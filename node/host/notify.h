@@ -6,8 +6,6 @@
 #ifndef HOLDFAST_NODE_HOST_NOTIFY_H
 #define HOLDFAST_NODE_HOST_NOTIFY_H
 
-#include <stdbool.h>
-
 /* Send `text`, such as "READY=1". Without systemd nothing happens. */
 void notify_state(const char *text);
 /* Return whether systemd started this process and supervises it. */

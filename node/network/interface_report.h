@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_NODE_NETWORK_INTERFACE_REPORT_H
 #define HOLDFAST_NODE_NETWORK_INTERFACE_REPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

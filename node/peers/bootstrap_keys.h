@@ -15,7 +15,6 @@
 #ifndef HOLDFAST_NODE_PEERS_BOOTSTRAP_KEYS_H
 #define HOLDFAST_NODE_PEERS_BOOTSTRAP_KEYS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

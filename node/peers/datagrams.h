@@ -15,7 +15,6 @@
 #ifndef HOLDFAST_NODE_PEERS_DATAGRAMS_H
 #define HOLDFAST_NODE_PEERS_DATAGRAMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

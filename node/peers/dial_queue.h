@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_NODE_PEERS_DIAL_QUEUE_H
 #define HOLDFAST_NODE_PEERS_DIAL_QUEUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct peers;

@@ -19,8 +19,6 @@
 #ifndef HOLDFAST_NODE_PEERS_EXIT_AND_RESTART_NOTICES_H
 #define HOLDFAST_NODE_PEERS_EXIT_AND_RESTART_NOTICES_H
 
-#include <stdbool.h>
-
 #include "node/host/config/config.h"
 
 /* End the monitor, and tell another node. Blocks for at most 15 s until the monitor has ended. Then

@@ -37,7 +37,6 @@
 #ifndef HOLDFAST_NODE_PEERS_PEERS_H
 #define HOLDFAST_NODE_PEERS_PEERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -15,7 +15,6 @@
 #ifndef HOLDFAST_NODE_PEERS_SELF_REPORT_H
 #define HOLDFAST_NODE_PEERS_SELF_REPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

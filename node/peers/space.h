@@ -17,7 +17,6 @@
 #ifndef HOLDFAST_NODE_PEERS_SPACE_H
 #define HOLDFAST_NODE_PEERS_SPACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -23,7 +23,6 @@
 #ifndef HOLDFAST_NODE_REPLICA_DIGEST_VOTE_H
 #define HOLDFAST_NODE_REPLICA_DIGEST_VOTE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

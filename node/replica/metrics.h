@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_NODE_REPLICA_METRICS_H
 #define HOLDFAST_NODE_REPLICA_METRICS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_NODE_REPLICA_REPLICA_H
 #define HOLDFAST_NODE_REPLICA_REPLICA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

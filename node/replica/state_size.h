@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_NODE_REPLICA_STATE_SIZE_H
 #define HOLDFAST_NODE_REPLICA_STATE_SIZE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct cluster;

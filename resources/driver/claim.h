@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 #define HOLDFAST_RESOURCES_DRIVER_CLAIM_H
 
-#include <stdbool.h>
-
 #include "base/value.h"
 
 /* Lock the object `name` (a mount, a disk) against other drivers, until this process exits. A

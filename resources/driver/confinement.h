@@ -5,8 +5,6 @@
 #ifndef HOLDFAST_RESOURCES_DRIVER_CONFINEMENT_H
 #define HOLDFAST_RESOURCES_DRIVER_CONFINEMENT_H
 
-#include <stdbool.h>
-
 #include "resources/driver/syscall_guard.h"
 
 enum confinement_flags {

@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
 #define HOLDFAST_RESOURCES_DRIVER_PROGRAM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_RESOURCES_STANDBY_CERTIFICATE_H
 #define HOLDFAST_RESOURCES_STANDBY_CERTIFICATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Get the expiry, in seconds since 1970, of the first certificate in the PEM text `pem`, which may

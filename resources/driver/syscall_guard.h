@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_RESOURCES_DRIVER_SYSCALL_GUARD_H
 #define HOLDFAST_RESOURCES_DRIVER_SYSCALL_GUARD_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct guard_rules {

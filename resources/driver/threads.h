@@ -3,7 +3,6 @@
 #define HOLDFAST_RESOURCES_DRIVER_THREADS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Start a detached thread. If that fails, the driver exits and the monitor process replaces it. */

@@ -39,7 +39,6 @@
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_H
 #define HOLDFAST_RESOURCES_GUARDIAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <uv.h>

@@ -32,7 +32,6 @@
 #define HOLDFAST_RESOURCES_LEASE_END_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

@@ -10,7 +10,6 @@
 #ifndef HOLDFAST_RESOURCES_PACE_H
 #define HOLDFAST_RESOURCES_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

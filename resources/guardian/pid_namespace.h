@@ -26,7 +26,6 @@
 #ifndef HOLDFAST_RESOURCES_PID_NAMESPACE_H
 #define HOLDFAST_RESOURCES_PID_NAMESPACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

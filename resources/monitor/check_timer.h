@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_RESOURCES_MONITOR_CHECK_TIMER_H
 #define HOLDFAST_RESOURCES_MONITOR_CHECK_TIMER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -31,7 +31,6 @@
 #ifndef HOLDFAST_RESOURCES_LEASE_H
 #define HOLDFAST_RESOURCES_LEASE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -16,7 +16,6 @@
 #ifndef HOLDFAST_RESOURCES_MARK_WRITER_H
 #define HOLDFAST_RESOURCES_MARK_WRITER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { MARK_WRITER_WAIT_MS = 100 };

@@ -46,7 +46,6 @@
 #ifndef HOLDFAST_RESOURCES_SELF_FENCING_H
 #define HOLDFAST_RESOURCES_SELF_FENCING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -18,7 +18,6 @@
 #ifndef HOLDFAST_RESOURCES_MONITOR_SUSPENSION_H
 #define HOLDFAST_RESOURCES_MONITOR_SUSPENSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "net/loop_timer.h"

@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_RESOURCES_UNIT_H
 #define HOLDFAST_RESOURCES_UNIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

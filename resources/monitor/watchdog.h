@@ -24,7 +24,6 @@
 #ifndef HOLDFAST_RESOURCES_WATCHDOG_H
 #define HOLDFAST_RESOURCES_WATCHDOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_RESOURCES_CGROUP_H
 #define HOLDFAST_RESOURCES_CGROUP_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Get the directory where version 2 is mounted; NULL if it is not. The caller frees it. */

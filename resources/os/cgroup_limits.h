@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_RESOURCES_CGROUP_LIMITS_H
 #define HOLDFAST_RESOURCES_CGROUP_LIMITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum cgroup_limit {

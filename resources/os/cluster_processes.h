@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_CLUSTER_PROCESSES_H
 #define HOLDFAST_RESOURCES_OS_CLUSTER_PROCESSES_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Get the monitor process of the node whose data directory is `dir`; 0: there is none. */

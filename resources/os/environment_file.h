@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_ENVIRONMENT_FILE_H
 #define HOLDFAST_RESOURCES_ENVIRONMENT_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Set the variables of the file at `path`, except those of Holdfast (HOLDFAST_...) that are set

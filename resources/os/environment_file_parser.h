@@ -8,7 +8,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_ENVIRONMENT_FILE_PARSER_H
 #define HOLDFAST_RESOURCES_OS_ENVIRONMENT_FILE_PARSER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct environment_listener {

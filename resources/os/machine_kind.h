@@ -6,8 +6,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_MACHINE_KIND_H
 #define HOLDFAST_RESOURCES_OS_MACHINE_KIND_H
 
-#include <stdbool.h>
-
 enum machine_kind { MACHINE_UNKNOWN, MACHINE_PHYSICAL, MACHINE_VIRTUAL, MACHINE_CONTAINER };
 
 enum machine_kind machine_kind(const char *root);

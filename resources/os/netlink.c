@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <linux/if_link.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>

@@ -3,7 +3,6 @@
 #define HOLDFAST_RESOURCES_OS_PRIVILEGES_H
 
 #include <linux/capability.h>
-#include <stdbool.h>
 
 #include "base/value.h"
 

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_RESOURCES_PROBE_H
 #define HOLDFAST_RESOURCES_PROBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_READ_ONLY_VIEW_H
 #define HOLDFAST_RESOURCES_OS_READ_ONLY_VIEW_H
 
-#include <stdbool.h>
-
 /* Make all mounts read-only for this process and its children. */
 bool read_only_view_enter(void);
 /* In that view, let `directory` seem writable; up to 16 MiB of changes stay in memory. The mounts

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_RESOURCES_SECRETS_H
 #define HOLDFAST_RESOURCES_SECRETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/value.h"

@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_SELINUX_H
 #define HOLDFAST_RESOURCES_OS_SELINUX_H
 
-#include <stdbool.h>
-
 enum { SELINUX_LABEL_BYTES = 256 };
 
 #define SELINUX_DRBD_REMEDY "semanage permissive -a drbd_t"

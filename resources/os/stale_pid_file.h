@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_STALE_PID_FILE_H
 #define HOLDFAST_RESOURCES_OS_STALE_PID_FILE_H
 
-#include <stdbool.h>
-
 /* Return whether the first line of `path` is the id of a process that was started after the file
  * was last written. Files in memory, as in /run, never count: no boot finds them, and a step of the
  * clock would make them seem old. */

@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_SUBPROCESS_H
 #define HOLDFAST_RESOURCES_OS_SUBPROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <uv.h>
 

@@ -4,7 +4,6 @@
 #define HOLDFAST_RESOURCES_OS_TCP_SOCKETS_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <linux/inet_diag.h>

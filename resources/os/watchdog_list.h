@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_WATCHDOG_LIST_H
 #define HOLDFAST_RESOURCES_OS_WATCHDOG_LIST_H
 
-#include <stdbool.h>
-
 /* The values of [fencing] self. SELF_FENCE_AUTO uses a watchdog only for disks. */
 enum self_fence { SELF_FENCE_NONE, SELF_FENCE_WATCHDOG, SELF_FENCE_REBOOT, SELF_FENCE_AUTO };
 /* Parse "none", "watchdog", "reboot" or "auto"; false if `name` is none of them. */

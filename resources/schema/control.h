@@ -18,7 +18,6 @@
 #ifndef HOLDFAST_RESOURCES_SCHEMA_CONTROL_H
 #define HOLDFAST_RESOURCES_SCHEMA_CONTROL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

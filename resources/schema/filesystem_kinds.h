@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H
 #define HOLDFAST_RESOURCES_FILESYSTEM_KINDS_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/mount_options.h"

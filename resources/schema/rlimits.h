@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_RESOURCES_RLIMITS_H
 #define HOLDFAST_RESOURCES_RLIMITS_H
 
-#include <stdbool.h>
 #include <sys/resource.h>
 
 struct rlimit_setting {

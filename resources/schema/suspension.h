@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_RESOURCES_SCHEMA_SUSPENSION_H
 #define HOLDFAST_RESOURCES_SCHEMA_SUSPENSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct type;

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_RESOURCES_TYPES_H
 #define HOLDFAST_RESOURCES_TYPES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

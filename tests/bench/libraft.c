@@ -11,7 +11,6 @@
 #include <raft.h>
 #include <raft/uv.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

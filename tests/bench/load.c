@@ -8,7 +8,6 @@
  * One line of JSON on standard output. B is what a `set` takes in the log. */
 #include <errno.h>
 #include <getopt.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_TESTS_LIB_IN_TIME_H
 #define HOLDFAST_TESTS_LIB_IN_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 

@@ -1,6 +1,5 @@
 /* A unified diff of two short texts: the longest common subsequence of lines, by
  * the table. */
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

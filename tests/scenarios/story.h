@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_TESTS_SCENARIOS_STORY_H
 #define HOLDFAST_TESTS_SCENARIOS_STORY_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 struct story {

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_TESTS_SCENARIOS_WORDS_H
 #define HOLDFAST_TESTS_SCENARIOS_WORDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { WORDS_MAX = 128 };

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_SIM_EVENT_H
 #define HOLDFAST_SIM_EVENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct process;

@@ -9,8 +9,6 @@
 #ifndef HOLDFAST_SIM_EXCUSE_H
 #define HOLDFAST_SIM_EXCUSE_H
 
-#include <stdbool.h>
-
 enum excuse {
     /* Overlaps, leases and tokens. */
     EXCUSE_THAW,

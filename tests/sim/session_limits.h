@@ -4,8 +4,6 @@
 #ifndef HOLDFAST_SIM_SESSION_LIMITS_H
 #define HOLDFAST_SIM_SESSION_LIMITS_H
 
-#include <stdbool.h>
-
 #include "groupmgr/state/names.h"
 
 _Static_assert(SESSIONS_MAX > 0 && SESSION_IDLE_MS_MIN > 0 && CALL_MS_MAX > 0,

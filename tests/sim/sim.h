@@ -12,7 +12,6 @@
 #define HOLDFAST_SIM_SIM_H
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_SIM_TALLY_H
 #define HOLDFAST_SIM_TALLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Begin to count. Call this before the first fork(); without it, nothing is counted. */

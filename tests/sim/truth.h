@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_SIM_TRUTH_H
 #define HOLDFAST_SIM_TRUTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "resources/driver/handler/handler.h"

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_CLIENTS_CLI_REPORT_ARCHIVE_H
 #define HOLDFAST_CLIENTS_CLI_REPORT_ARCHIVE_H
 
-#include <stdbool.h>
 #include <zlib.h>
 
 #include "base/bytes.h"

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_CLIENTS_CLI_WATCH_KEYS_H
 #define HOLDFAST_CLIENTS_CLI_WATCH_KEYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

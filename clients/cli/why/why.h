@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_CLIENTS_CLI_WHY_WHY_H
 #define HOLDFAST_CLIENTS_CLI_WHY_WHY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -1,5 +1,4 @@
 /* Implements the registry key HKEY_LOCAL_MACHINE\Cluster with the ClusterReg functions. */
-#include <stdbool.h>
 
 #include <ClusAPI.h>
 

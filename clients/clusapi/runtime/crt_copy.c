@@ -1,6 +1,5 @@
 /* The functions of windows_crt.h that copy and convert into a buffer of a given size. */
 #include <errno.h>
-#include <stdbool.h>
 
 #include "clients/clusapi/runtime/units.h"
 

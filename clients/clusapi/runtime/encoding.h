@@ -4,7 +4,6 @@
 #define HOLDFAST_CLIENTS_CLUSAPI_RUNTIME_ENCODING_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <wchar.h>
 

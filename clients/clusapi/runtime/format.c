@@ -3,7 +3,6 @@
 #include "clients/clusapi/runtime/format.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

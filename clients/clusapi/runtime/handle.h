@@ -8,7 +8,6 @@
 #define HOLDFAST_CLIENTS_CLUSAPI_RUNTIME_HANDLE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 enum handle_kind {
     HANDLE_NONE,

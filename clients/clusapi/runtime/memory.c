@@ -1,6 +1,5 @@
 /* The local, global and heap memory of Windows: all of it is malloc()'s. */
 #include <malloc.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "clients/clusapi/runtime/last_error.h"

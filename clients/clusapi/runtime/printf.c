@@ -1,7 +1,6 @@
 /* The functions of windows_printf.h that print: they differ in where the text goes, and in what
  * happens if it does not fit. */
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "clients/clusapi/runtime/format.h"

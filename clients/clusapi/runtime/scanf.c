@@ -1,5 +1,4 @@
 /* swscanf() and its kin with the formats of Windows: rewrites the format for the C library. */
-#include <stdbool.h>
 #include <wctype.h>
 
 #include "base/memory.h"

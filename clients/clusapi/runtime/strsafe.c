@@ -1,5 +1,4 @@
 /* The functions of strsafe.h. All that write go through store_text(). */
-#include <stdbool.h>
 
 #include "clients/clusapi/runtime/format.h"
 

@@ -6,8 +6,6 @@
 #ifndef HOLDFAST_CLIENTS_CLUSAPI_RUNTIME_WAITABLE_H
 #define HOLDFAST_CLIENTS_CLUSAPI_RUNTIME_WAITABLE_H
 
-#include <stdbool.h>
-
 #include "clients/clusapi/runtime/handle.h"
 
 #include <windows.h>

@@ -8,7 +8,6 @@
  * Does not work for a wmain compiled with hidden visibility. */
 #include <langinfo.h>
 #include <locale.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

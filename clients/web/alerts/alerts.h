@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_CLIENTS_WEB_ALERTS_ALERTS_H
 #define HOLDFAST_CLIENTS_WEB_ALERTS_ALERTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "clients/web/core/web.h"

@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_FILE_H
 #define HOLDFAST_CLIENTS_WEB_CORE_FILE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /* Replace a file atomically, readable by this user only. On failure, log and keep the old file. */

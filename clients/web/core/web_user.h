@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_CLIENTS_WEB_CORE_WEB_USER_H
 #define HOLDFAST_CLIENTS_WEB_CORE_WEB_USER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/key_id.h"

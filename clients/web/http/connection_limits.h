@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_CLIENTS_WEB_HTTP_CONNECTION_LIMITS_H
 #define HOLDFAST_CLIENTS_WEB_HTTP_CONNECTION_LIMITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum {

@@ -1,7 +1,5 @@
 #include "groupmgr/rules/placement/window.h"
 
-#include <stdbool.h>
-
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS, DAY_MS = 24 * HOUR_MS };
 
 static int64_t time_of_day_ms(int32_t utc_offset_min, uint64_t now_ms)

@@ -14,7 +14,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_ACCESS_ACCESS_H
 #define HOLDFAST_GROUPMGR_STATE_ACCESS_ACCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/key_id.h"

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_NODES_TIEBREAKER_H
 #define HOLDFAST_GROUPMGR_STATE_NODES_TIEBREAKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cluster;

@@ -12,7 +12,6 @@
 #ifndef HOLDFAST_GROUPMGR_ACCOUNT_H
 #define HOLDFAST_GROUPMGR_ACCOUNT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/memory.h"

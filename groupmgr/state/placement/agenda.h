@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_GROUPMGR_AGENDA_H
 #define HOLDFAST_GROUPMGR_AGENDA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "groupmgr/state/group_list.h"

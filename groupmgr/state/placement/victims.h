@@ -8,7 +8,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_VICTIMS_H
 #define HOLDFAST_GROUPMGR_STATE_VICTIMS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cluster;

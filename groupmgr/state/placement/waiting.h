@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_WAITING_H
 #define HOLDFAST_GROUPMGR_STATE_WAITING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "groupmgr/state/management.h"

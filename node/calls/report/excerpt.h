@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_NODE_CALLS_REPORT_EXCERPT_H
 #define HOLDFAST_NODE_CALLS_REPORT_EXCERPT_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /* The caller sets the first members, zeroes the others, and releases `text`. */

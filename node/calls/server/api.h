@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_NODE_CALLS_SERVER_API_H
 #define HOLDFAST_NODE_CALLS_SERVER_API_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

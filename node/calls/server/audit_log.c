@@ -1,7 +1,6 @@
 #include "node/calls/server/audit_log.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -4,8 +4,6 @@
 #ifndef HOLDFAST_NODE_CALLS_SERVER_LIMITS_H
 #define HOLDFAST_NODE_CALLS_SERVER_LIMITS_H
 
-#include <stdbool.h>
-
 struct api;
 struct connection;
 struct connection;

@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_NODE_CALLS_SERVER_PERMISSION_RECHECK_H
 #define HOLDFAST_NODE_CALLS_SERVER_PERMISSION_RECHECK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <uv.h>
 

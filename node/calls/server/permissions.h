@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_NODE_CALLS_SERVER_PERMISSIONS_H
 #define HOLDFAST_NODE_CALLS_SERVER_PERMISSIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api/calls.h"

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_NODE_CALLS_SERVER_REQUEST_H
 #define HOLDFAST_NODE_CALLS_SERVER_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

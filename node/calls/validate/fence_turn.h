@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_NODE_CALLS_VALIDATE_FENCE_TURN_H
 #define HOLDFAST_NODE_CALLS_VALIDATE_FENCE_TURN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { FENCE_CLAIMS_MAX = 32 }; /* Further validations wait outside the queue. */

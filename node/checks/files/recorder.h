@@ -8,7 +8,6 @@
 #ifndef HOLDFAST_NODE_CHECKS_FILES_RECORDER_H
 #define HOLDFAST_NODE_CHECKS_FILES_RECORDER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

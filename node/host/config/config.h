@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_NODE_HOST_CONFIG_CONFIG_H
 #define HOLDFAST_NODE_HOST_CONFIG_CONFIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_NODE_HOST_CONFIG_KNOWN_KEYS_H
 #define HOLDFAST_NODE_HOST_CONFIG_KNOWN_KEYS_H
 
-#include <stdbool.h>
-
 bool config_has_key(const char *section, const char *name);
 /* Get the key `name` of section [web] in the valid file at `path` (to free); NULL if it is not set.
  */

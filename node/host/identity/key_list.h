@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_NODE_HOST_IDENTITY_KEY_LIST_H
 #define HOLDFAST_NODE_HOST_IDENTITY_KEY_LIST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

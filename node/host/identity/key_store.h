@@ -16,7 +16,6 @@
 #ifndef HOLDFAST_NODE_HOST_IDENTITY_KEY_STORE_H
 #define HOLDFAST_NODE_HOST_IDENTITY_KEY_STORE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -13,7 +13,6 @@
 #ifndef HOLDFAST_NODE_HOST_IDENTITY_KEYRING_H
 #define HOLDFAST_NODE_HOST_IDENTITY_KEYRING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -24,7 +24,6 @@
 #ifndef HOLDFAST_NODE_HOST_IDENTITY_OWN_ID_H
 #define HOLDFAST_NODE_HOST_IDENTITY_OWN_ID_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "groupmgr/groupmgr.h"

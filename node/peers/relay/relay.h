@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_NODE_PEERS_RELAY_RELAY_H
 #define HOLDFAST_NODE_PEERS_RELAY_RELAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -6,8 +6,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_FENCING_AGENT_METADATA_H
 #define HOLDFAST_NODE_QUORUM_FENCING_AGENT_METADATA_H
 
-#include <stdbool.h>
-
 #include "node/quorum/fencing/fence_agent.h"
 
 /* A fence agent's delays and timeouts in seconds, and its number of retries. The members are named

@@ -8,7 +8,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_FENCING_AGENTS_H
 #define HOLDFAST_NODE_QUORUM_FENCING_AGENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -22,7 +22,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_FENCING_FENCE_H
 #define HOLDFAST_NODE_QUORUM_FENCING_FENCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -23,7 +23,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_FENCING_FENCE_AGENT_H
 #define HOLDFAST_NODE_QUORUM_FENCING_FENCE_AGENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

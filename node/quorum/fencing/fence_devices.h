@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_FENCING_FENCE_DEVICES_H
 #define HOLDFAST_NODE_QUORUM_FENCING_FENCE_DEVICES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_LEASE_DIRECT_RULES_H
 #define HOLDFAST_NODE_QUORUM_LEASE_DIRECT_RULES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

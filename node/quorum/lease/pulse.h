@@ -32,7 +32,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_LEASE_PULSE_H
 #define HOLDFAST_NODE_QUORUM_LEASE_PULSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

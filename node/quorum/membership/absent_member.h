@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_ABSENT_MEMBER_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_ABSENT_MEMBER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct cluster;

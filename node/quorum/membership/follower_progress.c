@@ -1,7 +1,5 @@
 #include "node/quorum/membership/follower_progress.h"
 
-#include <stdbool.h>
-
 void follower_progress_record(struct follower_progress *f, uint32_t id, uint64_t index,
                               uint64_t committed, uint64_t now_ms)
 {

@@ -19,7 +19,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_GENERATION_FILE_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_GENERATION_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct generation_store;

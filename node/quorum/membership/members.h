@@ -17,7 +17,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_MEMBERS_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_MEMBERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -34,7 +34,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_RECOVERY_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_RECOVERY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "groupmgr/groupmgr.h"

@@ -85,7 +85,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_ROLLBACK_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_ROLLBACK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

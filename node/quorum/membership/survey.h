@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_SURVEY_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_SURVEY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

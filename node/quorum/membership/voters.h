@@ -32,7 +32,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_MEMBERSHIP_VOTERS_H
 #define HOLDFAST_NODE_QUORUM_MEMBERSHIP_VOTERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { VOTERS_MAX = 7 };

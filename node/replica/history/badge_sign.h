@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_NODE_REPLICA_HISTORY_BADGE_SIGN_H
 #define HOLDFAST_NODE_REPLICA_HISTORY_BADGE_SIGN_H
 
-#include <stdbool.h>
-
 /* The worst comes first. */
 enum sign { SIGN_CRITICAL, SIGN_WARNING, SIGN_BUSY, SIGN_OK, SIGN_OFF, SIGN_COUNT };
 

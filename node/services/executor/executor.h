@@ -12,7 +12,6 @@
 #ifndef HOLDFAST_NODE_SERVICES_EXECUTOR_EXECUTOR_H
 #define HOLDFAST_NODE_SERVICES_EXECUTOR_EXECUTOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_NODE_SERVICES_EXECUTOR_SERVICE_PROCESS_H
 #define HOLDFAST_NODE_SERVICES_EXECUTOR_SERVICE_PROCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

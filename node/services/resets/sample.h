@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_NODE_SERVICES_RESETS_SAMPLE_H
 #define HOLDFAST_NODE_SERVICES_RESETS_SAMPLE_H
 
-#include <stdbool.h>
-
 #include "node/services/resets/list.h"
 
 struct sample {

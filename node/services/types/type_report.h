@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_NODE_SERVICES_TYPES_TYPE_REPORT_H
 #define HOLDFAST_NODE_SERVICES_TYPES_TYPE_REPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

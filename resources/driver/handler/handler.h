@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_RESOURCES_DRIVER_HANDLER_HANDLER_H
 #define HOLDFAST_RESOURCES_DRIVER_HANDLER_HANDLER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -18,7 +18,6 @@
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_CLEANUP_HOLDS_H
 #define HOLDFAST_RESOURCES_GUARDIAN_CLEANUP_HOLDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_GUARDIAN_CLEANUP_RELEASED_DAEMONS_H
 #define HOLDFAST_RESOURCES_GUARDIAN_CLEANUP_RELEASED_DAEMONS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 void exempt_daemon_from_kill(pid_t pid);

@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_RESOURCES_INSPECT_FILES_START_RECORD_H
 #define HOLDFAST_RESOURCES_INSPECT_FILES_START_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_RESOURCES_INSPECT_RECORDER_SOURCES_H
 #define HOLDFAST_RESOURCES_INSPECT_RECORDER_SOURCES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_RESOURCES_INSPECT_RECORDER_UNITS_H
 #define HOLDFAST_RESOURCES_INSPECT_RECORDER_UNITS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 #include <uv.h>
 

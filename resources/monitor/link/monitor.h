@@ -11,7 +11,6 @@
 #ifndef HOLDFAST_RESOURCES_MONITOR_LINK_MONITOR_H
 #define HOLDFAST_RESOURCES_MONITOR_LINK_MONITOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

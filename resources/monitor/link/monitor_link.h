@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_MONITOR_LINK_MONITOR_LINK_H
 #define HOLDFAST_RESOURCES_MONITOR_LINK_MONITOR_LINK_H
 
-#include <stdbool.h>
-
 #include "net/rpc/rpc.h"
 #include "resources/monitor/link/monitor.h"
 

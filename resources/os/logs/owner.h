@@ -5,7 +5,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_LOGS_OWNER_H
 #define HOLDFAST_RESOURCES_OS_LOGS_OWNER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

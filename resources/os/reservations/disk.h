@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_RESOURCES_OS_RESERVATIONS_DISK_H
 #define HOLDFAST_RESOURCES_OS_RESERVATIONS_DISK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_RESOURCES_ADDRESS_OUTAGE_H
 #define HOLDFAST_RESOURCES_ADDRESS_OUTAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/param.h>
 

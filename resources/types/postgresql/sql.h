@@ -4,7 +4,6 @@
 #define HOLDFAST_RESOURCES_POSTGRESQL_SQL_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A zeroed struct is a closed session. */

@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_MANAGER_H
 #define HOLDFAST_RESOURCES_SYSTEMD_MANAGER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-bus.h>
 

@@ -7,7 +7,6 @@
 #ifndef HOLDFAST_RESOURCES_SYSTEMD_TIMER_RULES_H
 #define HOLDFAST_RESOURCES_SYSTEMD_TIMER_RULES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What the cluster stores about the runs of a timer's job. */

@@ -6,7 +6,6 @@
 
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

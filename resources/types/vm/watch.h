@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_RESOURCES_VM_WATCH_H
 #define HOLDFAST_RESOURCES_VM_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "resources/types/vm/observe/disk_errors.h"

@@ -7,7 +7,6 @@
 #define HOLDFAST_TESTS_SIM_LOG_LIVES_KNOWN_H
 
 #include <raft.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { KNOWN_ENTRIES_MAX = 200000 };

@@ -1,5 +1,4 @@
 #include <criterion/criterion.h>
-#include <stdalign.h>
 #include <string.h>
 
 #include "base/value.h"

@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_TESTS_UNIT_CLUSAPI_FAKE_H
 #define HOLDFAST_TESTS_UNIT_CLUSAPI_FAKE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/value.h"

@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_TESTS_UNIT_CONSENSUS_WORLD_H
 #define HOLDFAST_TESTS_UNIT_CONSENSUS_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

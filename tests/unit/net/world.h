@@ -4,7 +4,6 @@
 #ifndef HOLDFAST_TESTS_UNIT_NET_WORLD_H
 #define HOLDFAST_TESTS_UNIT_NET_WORLD_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 #include "net/msgpack.h"

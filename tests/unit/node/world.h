@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_TESTS_UNIT_NODE_WORLD_H
 #define HOLDFAST_TESTS_UNIT_NODE_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

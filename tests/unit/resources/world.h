@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_TESTS_UNIT_RESOURCES_WORLD_H
 #define HOLDFAST_TESTS_UNIT_RESOURCES_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -3,7 +3,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_FENCE_CLAIM_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_FENCE_CLAIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

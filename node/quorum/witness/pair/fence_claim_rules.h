@@ -2,8 +2,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_FENCE_CLAIM_RULES_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_FENCE_CLAIM_RULES_H
 
-#include <stdbool.h>
-
 #include "groupmgr/groupmgr.h"
 
 struct fence_agents;

@@ -38,7 +38,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_ROUND_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_ROUND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* These numbers are stored, and on the wire. */

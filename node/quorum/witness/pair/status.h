@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STATUS_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "groupmgr/state/nodes/tiebreaker.h"

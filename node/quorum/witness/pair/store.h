@@ -10,7 +10,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORE_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -6,7 +6,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_TIEBREAKER_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_TIEBREAKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -4,7 +4,6 @@
 #define HOLDFAST_RESOURCES_POSTGRESQL_CERTIFICATES_H
 
 #include <gnutls/gnutls.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_FINDING_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_FINDING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct finding {

@@ -3,8 +3,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORES_BUCKET_ENDPOINT_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORES_BUCKET_ENDPOINT_H
 
-#include <stdbool.h>
-
 #include "groupmgr/state/nodes/tiebreaker.h"
 
 struct endpoint {

@@ -4,7 +4,6 @@
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORES_BUCKET_QUICK_CONNECT_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 
 /* While this is on, an IPv4 address that has not accepted a connection within a quarter of a second
  * counts as unreachable. A distant server can be that slow, so after CURLE_COULDNT_CONNECT, switch

@@ -2,7 +2,6 @@
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORES_BUCKET_S3_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORES_BUCKET_S3_H
 
-#include <stdbool.h>
 #include <time.h>
 
 #include "groupmgr/state/nodes/tiebreaker.h"

@@ -3,7 +3,6 @@
 #define HOLDFAST_NODE_QUORUM_WITNESS_PAIR_STORES_SHARE_MOUNT_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 struct share_mount {
     char type[32];   /* "": the mount was not found. */
