@@ -41,11 +41,10 @@ static bool find_build_id_in_notes(const uint8_t *at, size_t left, struct build 
 
 /* Find the build id of the program itself, which dl_iterate_phdr() passes first. Return 1 to stop
  * the iteration before the libraries. */
-static int program_find_build_id(struct dl_phdr_info *info, size_t size, void *data)
+static int program_find_build_id(struct dl_phdr_info *info, size_t, void *data)
 {
     struct build *build = data;
 
-    (void)size;
     for (unsigned i = 0; i < info->dlpi_phnum && !build->found; i++) {
         const ElfW(Phdr) *part = &info->dlpi_phdr[i];
         /* NOLINTNEXTLINE(performance-no-int-to-ptr): that is what the loader gives. */

@@ -27,18 +27,14 @@ struct offline_log {
 };
 
 static void on_fatal(const char *message, void *data) __attribute__((noreturn));
-static void on_fatal(const char *message, void *data)
+static void on_fatal(const char *message, void *)
 {
-    (void)data;
     fprintf(stderr, "holdfastd: %s\n", message);
     exit(1);
 }
 
-static int null_transport_init(struct raft_uv_transport *t, raft_id id, const char *address)
+static int null_transport_init(struct raft_uv_transport *, raft_id, const char *)
 {
-    (void)t;
-    (void)id;
-    (void)address;
     return 0;
 }
 
@@ -86,10 +82,7 @@ uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_
     return 0;
 }
 
-static void on_closed(struct raft_io *io)
-{
-    (void)io;
-}
+static void on_closed(struct raft_io *) {}
 
 void offline_log_close(struct offline_log *l)
 {

@@ -136,12 +136,11 @@ static uint32_t code_from_raft(int status)
     }
 }
 
-static void entry_applied(struct raft_apply *req, int status, void *result)
+static void entry_applied(struct raft_apply *req, int status, void *)
 {
     struct batch *b = req->data;
     struct consensus *c = b->consensus;
 
-    (void)result;
     /* libraft reports success only in the term in which the entry was proposed. */
     if (status == 0 && !b->applied) {
         b->late_term = raft_current_term(&c->raft);

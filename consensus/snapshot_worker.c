@@ -71,12 +71,11 @@ static void free_own_snapshot(uv_work_t *work)
     bytes_release(&t->image);
 }
 
-static void on_own_snapshot_freed(uv_work_t *work, int status)
+static void on_own_snapshot_freed(uv_work_t *work, int)
 {
     struct own_snapshot *t = work->data;
     struct consensus *c = t->consensus;
 
-    (void)status;
     free(t);
     consensus_unref(c);
 }
@@ -89,13 +88,12 @@ static void free_own_snapshot_in_thread(void *data)
         abort(); /* uv_queue_work() fails only if given no function. */
 }
 
-static void on_read_back(uv_work_t *work, int status)
+static void on_read_back(uv_work_t *work, int)
 {
     struct own_snapshot *t = work->data;
     struct consensus *c = t->consensus;
     struct raft_buffer image = {.base = (void *)t->data, .len = t->len};
 
-    (void)status;
     c->taking = NULL;
     if (c->closing) { /* At shutdown, consensus/libraft/ cancels libraft's snapshot request. */
         free_own_snapshot_in_thread(t);
@@ -183,12 +181,11 @@ static void verify_snapshot_checksum(uv_work_t *work)
     k->intact = image_is_intact(k->image.base, k->image.len);
 }
 
-static void on_snapshot_verified(uv_work_t *work, int status)
+static void on_snapshot_verified(uv_work_t *work, int)
 {
     struct image_check *k = work->data;
     struct consensus *c = k->consensus;
 
-    (void)status;
     guard_on_snapshot_checked(c->guard, k->intact);
     free(k);
     consensus_unref(c);
@@ -229,12 +226,11 @@ static void decode_received_snapshot(uv_work_t *work)
         r->read = r->consensus->callbacks.read(state, len);
 }
 
-static void on_snapshot_decoded(uv_work_t *work, int status)
+static void on_snapshot_decoded(uv_work_t *work, int)
 {
     struct image_read *r = work->data;
     struct consensus *c = r->consensus;
 
-    (void)status;
     assert(c->read == NULL);
     c->read = r->read;
     c->read_from = r->image.base;

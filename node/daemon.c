@@ -226,9 +226,8 @@ static uint32_t open_consensus(struct daemon *d, char **ret_why)
     return code;
 }
 
-static void on_recover_exit(uv_timer_t *timer)
+static void on_recover_exit(uv_timer_t *)
 {
-    (void)timer;
     log_exit(EXIT_RECOVER);
 }
 

@@ -8,19 +8,17 @@
 #include "node/daemon_supervisor.h"
 #include "resources/monitor/link/log_reopen.h"
 
-static void on_certificate_reloaded(uint32_t code, const char *why, void *data)
+static void on_certificate_reloaded(uint32_t code, const char *why, void *)
 {
-    (void)data;
     if (code != 0)
         log_error("keys", "cannot reload [tls], keeping the current certificate: %s", why);
 }
 
-static void on_sighup(uv_signal_t *handle, int signum)
+static void on_sighup(uv_signal_t *handle, int)
 {
     const struct daemon *d = handle->data;
     unsigned code = log_reopen();
 
-    (void)signum;
     if (code != 0)
         log_error("daemon", "cannot reopen the log file, keeping the old one: %s",
                   error_text(code));

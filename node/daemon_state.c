@@ -43,11 +43,10 @@ static void on_entry_applied(uint64_t position, void *data)
     replica_applied(d->replica, position);
 }
 
-static void on_proposal_finished(void *request, uint32_t code, void *data)
+static void on_proposal_finished(void *request, uint32_t code, void *)
 {
     struct proposal *p = request;
 
-    (void)data;
     p->done(p, code);
 }
 
@@ -122,9 +121,8 @@ static void free_state(uv_work_t *work)
     cluster_free(((struct state_to_free *)work)->cluster);
 }
 
-static void on_state_freed(uv_work_t *work, int status)
+static void on_state_freed(uv_work_t *work, int)
 {
-    (void)status;
     free(work);
 }
 
@@ -185,9 +183,8 @@ static void on_leadership(uint32_t leader, uint64_t term, bool is_self, void *da
 }
 
 static void on_fatal(const char *message, void *data) __attribute__((noreturn));
-static void on_fatal(const char *message, void *data)
+static void on_fatal(const char *message, void *)
 {
-    (void)data;
     log_error("raft", "%s", message);
     log_exit(EXIT_FAILSTOP);
 }

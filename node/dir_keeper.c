@@ -179,11 +179,10 @@ static bool key_files_are_missing(const struct dir_keeper *k)
     return k->lacks_keys || (k->lacks_secured && keyring_is_secured(k->keyring));
 }
 
-static void on_files_checked(uv_work_t *work, int status)
+static void on_files_checked(uv_work_t *work, int)
 {
     struct dir_keeper *k = work->data;
 
-    (void)status;
     k->working = false;
     if (key_files_are_missing(k))
         keyring_rewrite_lost_files(k->keyring);

@@ -69,16 +69,9 @@ static void print_help(void)
 
 enum { LARGE_BYTES = 1 << 20, HEAP_STEP_BYTES = 8 << 20 };
 
-static void no_work(uv_work_t *work)
-{
-    (void)work;
-}
+static void no_work(uv_work_t *) {}
 
-static void no_more_work(uv_work_t *work, int status)
-{
-    (void)work;
-    (void)status;
-}
+static void no_more_work(uv_work_t *, int) {}
 
 /* Have libuv start 32 threads. These threads write the log (consensus/storage/aio.h), and libuv's
  * usual four might all wait for something else: a snapshot that is being taken, the history, a
@@ -160,9 +153,8 @@ static int run(void *data)
     return run_daemon(l->config);
 }
 
-static void on_early_hangup(int signum)
+static void on_early_hangup(int)
 {
-    (void)signum;
     log_reopen_soon = 1;
 }
 

@@ -53,17 +53,9 @@ static void exit_on_unsupported_entry(const char *message, void *data)
     _exit(EXIT_REFUSED);
 }
 
-static void on_command(const struct command *cmd, const struct reply *reply, void *data)
-{
-    (void)cmd;
-    (void)reply;
-    (void)data;
-}
+static void on_command(const struct command *, const struct reply *, void *) {}
 
-static void ignore_event(void *data)
-{
-    (void)data;
-}
+static void ignore_event(void *) {}
 
 static void apply_entry(struct replica *r, const void *data, size_t len, uint64_t position,
                         struct replay_result *progress)

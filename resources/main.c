@@ -186,10 +186,8 @@ static char *own_log(const char *dir)
 }
 
 /* SIGHUP: the log was renamed, so open it again. */
-static void on_hangup(uv_signal_t *handle, int signum)
+static void on_hangup(uv_signal_t *, int)
 {
-    (void)handle;
-    (void)signum;
     log_reopen();
 }
 

@@ -192,12 +192,11 @@ static void on_start_tag(void *data, const char *name, const char **pairs)
     abort_if_over_limit(p, count, p->options->attributes_max, "an element has", "attributes");
 }
 
-static void on_end_tag(void *data, const char *name)
+static void on_end_tag(void *data, const char *)
 {
     struct parse *p = data;
     struct xml *e = p->open;
 
-    (void)name;
     bytes_append(&p->text, "", 1);
     const char *text = (const char *)p->text.data;
 
@@ -217,12 +216,11 @@ static void on_characters(void *data, const char *text, int len)
 }
 
 /* Refuse a DTD: with an external one, expat would silently skip unknown entities in values. */
-static void on_doctype(void *data, const char *name, const char *system_id, const char *public_id,
+static void on_doctype(void *data, const char *, const char *system_id, const char *public_id,
                        int has_subset)
 {
     struct parse *p = data;
 
-    (void)name;
     if (system_id != NULL || public_id != NULL || has_subset)
         abort_parsing(p, p->options->doctype_refusal);
 }

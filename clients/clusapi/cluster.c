@@ -123,15 +123,13 @@ DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName
     return code;
 }
 
-DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR lpszDeviceName,
-                                      DWORD dwMaxQuoLogSize)
+DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR, DWORD dwMaxQuoLogSize)
 {
     struct object *resource = NULL;
     uint32_t code = object_get_for_change(hResource, HANDLE_RESOURCE, &resource);
     const char *witness = "";
     struct arena a = {0};
 
-    (void)lpszDeviceName;
     if (code == ERROR_SUCCESS)
         code = read_witness_name(resource, &a, &witness);
     handled_release(resource);

@@ -307,24 +307,21 @@ DWORD WINAPI CancelClusterGroupOperation(HGROUP hGroup, DWORD dwCancelFlags_RESE
 }
 
 DWORD WINAPI OnlineClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwOnlineFlags,
-                                   PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason)
+                                   PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR)
 {
-    (void)lpszReason;
     return OnlineClusterGroupEx(hGroup, hDestinationNode, dwOnlineFlags, lpInBuffer,
                                 cbInBufferSize);
 }
 
 DWORD WINAPI OfflineClusterGroupEx2(HGROUP hGroup, DWORD dwOfflineFlags, PBYTE lpInBuffer,
-                                    DWORD cbInBufferSize, LPCWSTR lpszReason)
+                                    DWORD cbInBufferSize, LPCWSTR)
 {
-    (void)lpszReason;
     return OfflineClusterGroupEx(hGroup, dwOfflineFlags, lpInBuffer, cbInBufferSize);
 }
 
 DWORD WINAPI MoveClusterGroupEx2(HGROUP hGroup, HNODE hDestinationNode, DWORD dwMoveFlags,
-                                 PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR lpszReason)
+                                 PBYTE lpInBuffer, DWORD cbInBufferSize, LPCWSTR)
 {
-    (void)lpszReason;
     return MoveClusterGroupEx(hGroup, hDestinationNode, dwMoveFlags, lpInBuffer, cbInBufferSize);
 }
 

@@ -144,23 +144,19 @@ DWORD WINAPI EvictClusterNodeEx(HNODE hNode, DWORD dwTimeOut, HRESULT *phrCleanu
 }
 
 DWORD WINAPI PauseClusterNodeEx2(HNODE hNode, BOOL bDrainNode, DWORD dwPauseFlags,
-                                 HNODE hNodeDrainTarget, LPCWSTR lpszReason)
+                                 HNODE hNodeDrainTarget, LPCWSTR)
 {
-    (void)lpszReason;
     return PauseClusterNodeEx(hNode, bDrainNode, dwPauseFlags, hNodeDrainTarget);
 }
 
 DWORD WINAPI ResumeClusterNodeEx2(HNODE hNode,
                                   CLUSTER_NODE_RESUME_FAILBACK_TYPE eResumeFailbackType,
-                                  DWORD dwResumeFlagsReserved, LPCWSTR lpszReason)
+                                  DWORD dwResumeFlagsReserved, LPCWSTR)
 {
-    (void)lpszReason;
     return ResumeClusterNodeEx(hNode, eResumeFailbackType, dwResumeFlagsReserved);
 }
 
-DWORD WINAPI EvictClusterNodeEx2(HNODE hNode, DWORD dwTimeOut, HRESULT *phrCleanupStatus,
-                                 LPCWSTR lpszReason)
+DWORD WINAPI EvictClusterNodeEx2(HNODE hNode, DWORD dwTimeOut, HRESULT *phrCleanupStatus, LPCWSTR)
 {
-    (void)lpszReason;
     return EvictClusterNodeEx(hNode, dwTimeOut, phrCleanupStatus);
 }

@@ -88,10 +88,8 @@ uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state)
 }
 
 /* Always true on Linux: a name that failed as a host name may still name a cluster or a node. */
-bool place_may_be_alias(const char *where, struct arena *a)
+bool place_may_be_alias(const char *, struct arena *)
 {
-    (void)where;
-    (void)a;
     return true;
 }
 

@@ -169,9 +169,8 @@ DWORD WINAPI OnlineClusterResourceEx(HRESOURCE hResource, DWORD dwOnlineFlags, P
 }
 
 DWORD WINAPI OnlineClusterResourceEx2(HRESOURCE hResource, DWORD dwOnlineFlags, PBYTE lpInBuffer,
-                                      DWORD cbInBufferSize, LPCWSTR lpszReason)
+                                      DWORD cbInBufferSize, LPCWSTR)
 {
-    (void)lpszReason;
     return OnlineClusterResourceEx(hResource, dwOnlineFlags, lpInBuffer, cbInBufferSize);
 }
 
@@ -198,9 +197,8 @@ DWORD WINAPI OfflineClusterResourceEx(HRESOURCE hResource, DWORD dwOfflineFlags,
 }
 
 DWORD WINAPI OfflineClusterResourceEx2(HRESOURCE hResource, DWORD dwOfflineFlags, PBYTE lpInBuffer,
-                                       DWORD cbInBufferSize, LPCWSTR lpszReason)
+                                       DWORD cbInBufferSize, LPCWSTR)
 {
-    (void)lpszReason;
     return OfflineClusterResourceEx(hResource, dwOfflineFlags, lpInBuffer, cbInBufferSize);
 }
 
@@ -272,8 +270,7 @@ DWORD WINAPI ChangeClusterResourceGroup(HRESOURCE hResource, HGROUP hGroup)
 }
 
 DWORD WINAPI ChangeClusterResourceGroupEx2(HRESOURCE hResource, HGROUP hGroup, ULONGLONG Flags,
-                                           LPCWSTR lpszReason)
+                                           LPCWSTR)
 {
-    (void)lpszReason;
     return ChangeClusterResourceGroupEx(hResource, hGroup, Flags);
 }

@@ -219,10 +219,7 @@ static struct value node_to_value(const struct toml_node *n, struct arena *a)
     return v;
 }
 
-static void free_nothing(void *node)
-{
-    (void)node;
-}
+static void free_nothing(void *) {}
 
 bool toml_read(const char *text, size_t len, struct arena *a, struct toml *ret,
                struct toml_error *error)

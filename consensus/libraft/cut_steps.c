@@ -79,12 +79,11 @@ static void finish_truncation_step(const struct cut_step *s)
     }
 }
 
-static void on_truncation_step_done(uv_work_t *work, int status)
+static void on_truncation_step_done(uv_work_t *work, int)
 {
     struct guard *g = ((struct cut_step *)work->data)->guard;
     struct cut_step step = *g->cut_step;
 
-    (void)status;
     free(g->cut_step);
     g->cut_step = NULL;
     finish_truncation_step(&step);

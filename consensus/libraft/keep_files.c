@@ -103,11 +103,10 @@ static void handle_file_check_result(struct keeper *k)
         cut_go_on_checked(&g->cut, !r->failed);
 }
 
-static void on_files_checked(uv_work_t *work, int status)
+static void on_files_checked(uv_work_t *work, int)
 {
     struct keeper *k = work->data;
 
-    (void)status;
     k->working = false;
     k->next_ms = clock_boot_ms() + CHECK_MS;
     if (k->checks_files)

@@ -60,9 +60,8 @@ static void on_sent(const struct raft_message *message, void *data)
     t->last_term = a->n_entries > 0 ? a->entries[a->n_entries - 1].term : a->prev_log_term;
 }
 
-static void send_done(struct raft_io_send *req, int status)
+static void send_done(struct raft_io_send *req, int)
 {
-    (void)status;
     free(req);
 }
 

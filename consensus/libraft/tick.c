@@ -36,9 +36,8 @@ static bool server_got_heartbeat_in_tick(const struct tick *t, raft_id id)
     return false;
 }
 
-static void on_heartbeat_sent(struct raft_io_send *req, int status)
+static void on_heartbeat_sent(struct raft_io_send *req, int)
 {
-    (void)status;
     free(req);
 }
 

@@ -45,11 +45,10 @@ static void *allocate(size_t alignment, size_t size)
     return p;
 }
 
-static void *bounded_malloc(void *data, size_t size)
+static void *bounded_malloc(void *, size_t size)
 {
     void *p = NULL;
 
-    (void)data;
     if (use_pool) {
         pthread_mutex_lock(&pool_lock);
         p = small_pool_alloc(&pool, size);
@@ -80,18 +79,16 @@ static void keep(void *p)
     kept.blocks[kept.count++] = p;
 }
 
-static void free_or_keep(void *data, void *p)
+static void free_or_keep(void *, void *p)
 {
-    (void)data;
     if (kept.gathering && p != NULL)
         keep(p);
     else
         release(p);
 }
 
-static void *bounded_calloc(void *data, size_t count, size_t size)
+static void *bounded_calloc(void *, size_t count, size_t size)
 {
-    (void)data;
     if (size != 0 && count > HEAP_BYTES_MAX / size)
         return NULL;
     return calloc(count, size);
@@ -112,16 +109,13 @@ static void *bounded_realloc(void *data, void *p, size_t size)
     return moved;
 }
 
-static void *bounded_aligned_alloc(void *data, size_t alignment, size_t size)
+static void *bounded_aligned_alloc(void *, size_t alignment, size_t size)
 {
-    (void)data;
     return allocate(alignment, size);
 }
 
-static void aligned_free(void *data, size_t alignment, void *p)
+static void aligned_free(void *, size_t, void *p)
 {
-    (void)data;
-    (void)alignment;
     release(p);
 }
 

@@ -29,10 +29,8 @@ static void on_detached(uv_stream_t *stream, void *data)
     free(c);
 }
 
-static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+static void on_closed(struct rpc_conn *, uint32_t, void *data)
 {
-    (void)conn;
-    (void)code;
     on_detached(NULL, data);
 }
 

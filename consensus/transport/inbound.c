@@ -60,14 +60,13 @@ static void refuse_and_close(struct inbound *in, const char *why)
     inbound_close(in);
 }
 
-static void on_notification(struct rpc_conn *conn, const char *method, const struct value *params,
+static void on_notification(struct rpc_conn *, const char *method, const struct value *params,
                             void *data)
 {
     struct inbound *in = data;
     const struct transport_config *c = &in->transport->config;
     struct raft_message m;
 
-    (void)conn;
     if (strcmp(method, "raft.message") != 0)
         return;
     if (wire_decode_message(params, &in->sender, &m))
@@ -76,14 +75,13 @@ static void on_notification(struct rpc_conn *conn, const char *method, const str
         refuse_and_close(in, "the peer sent a malformed message");
 }
 
-static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char *method,
+static void on_request(struct rpc_conn *, struct rpc_request *r, const char *method,
                        const struct value *params, void *data)
 {
     struct inbound *in = data;
     struct transport *t = in->transport;
     struct raft_message m;
 
-    (void)conn;
     if (strcmp(method, "raft.snapshot") != 0) {
         rpc_reply_error(r, ERROR_INVALID_FUNCTION, "this connection is for raft only");
         return;
@@ -106,10 +104,8 @@ static void on_request(struct rpc_conn *conn, struct rpc_request *r, const char 
     }
 }
 
-static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+static void on_closed(struct rpc_conn *, uint32_t, void *data)
 {
-    (void)conn;
-    (void)code;
     inbound_free(data);
 }
 

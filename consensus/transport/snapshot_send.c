@@ -38,14 +38,11 @@ static void send_next_chunk(struct snapshot_chunks *p)
     p->unanswered++;
 }
 
-static void on_chunk_answer(uint32_t code, const char *message, const struct value *result,
-                            void *data)
+static void on_chunk_answer(uint32_t code, const char *, const struct value *, void *data)
 {
     struct snapshot_chunks *p = data;
     void (*done)(uint32_t, void *) = p->done;
 
-    (void)message;
-    (void)result;
     p->unanswered--;
     while (done != NULL && code == 0 && unsent_bytes(p) > 0 &&
            p->unanswered < SNAPSHOT_CHUNKS_UNANSWERED_MAX)

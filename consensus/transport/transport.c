@@ -31,11 +31,8 @@ static struct transport *transport_of(struct raft_uv_transport *t)
     return t->impl;
 }
 
-static int transport_init(struct raft_uv_transport *t, raft_id id, const char *address)
+static int transport_init(struct raft_uv_transport *, raft_id, const char *)
 {
-    (void)t;
-    (void)id;
-    (void)address;
     return 0;
 }
 
@@ -46,9 +43,8 @@ static int transport_listen(struct raft_uv_transport *t, raft_uv_accept_cb cb)
 }
 
 static int transport_connect(struct raft_uv_transport *t, struct raft_uv_connect *req, raft_id id,
-                             const char *address, raft_uv_connect_cb cb)
+                             const char *, raft_uv_connect_cb cb)
 {
-    (void)address;
     req->cb = cb;
     outbound_request_stream(outbound_find_or_add(transport_of(t), (uint32_t)id), req);
     return 0;

@@ -7,9 +7,8 @@
 
 enum { PENDING_MAX = 3 }; /* UV__CLIENT_MAX_PENDING of uv_send.c. */
 
-static void free_request(struct raft_io_send *req, int status)
+static void free_request(struct raft_io_send *req, int)
 {
-    (void)status;
     free(req);
 }
 

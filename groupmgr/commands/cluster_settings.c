@@ -145,8 +145,7 @@ uint32_t apply_cluster_set(struct cluster *c, const struct command *cmd, struct 
 }
 
 /* cluster_apply() has already advanced the time and run the timers. */
-uint32_t apply_tick(struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t apply_tick(struct cluster *, const struct command *, struct reply *)
 {
-    (void)c, (void)cmd, (void)reply;
     return 0;
 }

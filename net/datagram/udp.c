@@ -83,11 +83,10 @@ static void on_resume_reading_timer(uv_timer_t *timer)
     uv_poll_start(&u->poll, UV_READABLE, on_readable);
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+static void on_readable(uv_poll_t *poll, int status, int)
 {
     struct udp *u = poll->data;
 
-    (void)events;
     if (status != 0) /* libuv stops polling at an ICMP error. The next read clears the error. */
         uv_poll_start(poll, UV_READABLE, on_readable);
     for (unsigned i = 0; i < UDP_READS_PER_ITERATION / BATCH; i++)

@@ -98,11 +98,10 @@ static void dial_succeed(struct rpc_conn *c, void *dial)
     d->done(c, ERROR_SUCCESS, c->data); /* `d` lives until its timer has closed. */
 }
 
-static void on_closed_while_shaking(struct rpc_conn *c, uint32_t code, void *dial)
+static void on_closed_while_shaking(struct rpc_conn *, uint32_t code, void *dial)
 {
     struct rpc_dial *d = dial;
 
-    (void)c;
     if (d == NULL)
         return; /* The dial has ended first. */
     d->shaking = NULL;

@@ -171,11 +171,10 @@ static uv_buf_t read_room(struct rpc_conn *c)
 }
 
 /* A connection in a gate gets no buffer. libuv then reads nothing, and reports UV_ENOBUFS. */
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *handle, size_t, uv_buf_t *buf)
 {
     struct rpc_conn *c = handle->data;
 
-    (void)suggested;
     *buf = c->slot.share != NULL ? uv_buf_init(NULL, 0) : read_room(c);
 }
 
@@ -205,11 +204,10 @@ static void read_done(struct rpc_conn *c, ssize_t nread)
     rpc_dispatch(c);
 }
 
-static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
+static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *)
 {
     struct rpc_conn *c = stream->data;
 
-    (void)buf;
     if (nread == UV_ENOBUFS && c->slot.share != NULL)
         rpc_queue_readable_connection(c);
     else

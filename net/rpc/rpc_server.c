@@ -116,14 +116,12 @@ static bool accept_may_repeat(int errnum)
     }
 }
 
-static void on_acceptable(uv_poll_t *poll, int status, int events)
+static void on_acceptable(uv_poll_t *poll, int, int)
 {
     struct rpc_server *s = poll->data;
     int listener = s->listening.fds[poll - s->polls];
     int batch = s->gate != NULL ? ACCEPT_BATCH_GATED : ACCEPT_BATCH;
 
-    (void)status;
-    (void)events;
     for (int i = 0; i < batch && !s->closing; i++) {
         int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 

@@ -58,11 +58,10 @@ static ssize_t on_gnutls_read(gnutls_transport_ptr_t data, void *buffer, size_t 
     return (ssize_t)len;
 }
 
-static int on_gnutls_poll(gnutls_transport_ptr_t data, unsigned ms)
+static int on_gnutls_poll(gnutls_transport_ptr_t data, unsigned)
 {
     const struct tls_session *s = data;
 
-    (void)ms;
     return s->fed.len > 0;
 }
 
@@ -76,14 +75,11 @@ static ssize_t on_gnutls_write(gnutls_transport_ptr_t data, const void *buffer, 
 
 /* Read the peer's certificates just before GnuTLS checks the peer's signature. The handshake
  * succeeds only if that signature is valid, so `chain` never names a key that was not proved. */
-static int on_certificate_verify(gnutls_session_t gnutls, unsigned type, unsigned when,
-                                 unsigned incoming, const gnutls_datum_t *message)
+static int on_certificate_verify(gnutls_session_t gnutls, unsigned, unsigned, unsigned incoming,
+                                 const gnutls_datum_t *)
 {
     struct tls_session *s = gnutls_session_get_ptr(gnutls);
 
-    (void)type;
-    (void)when;
-    (void)message;
     if (!incoming)
         return 0;
     tls_chain_release(&s->chain);

@@ -194,13 +194,12 @@ static void update_entry_last_seen(const struct access_entry *e, void *data)
         *place = l->sighting;
 }
 
-static void write_recent_callers(const struct api *a, const struct value *question, struct sink *s)
+static void write_recent_callers(const struct api *a, const struct value *, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     struct latest_sightings l = {.first = cluster_next_access_entry(c, NULL)};
     uint64_t now_ms = clock_boot_ms();
 
-    (void)question;
     for (unsigned i = 0; i < a->seen.count; i++) {
         l.sighting = a->seen.all[i];
         cluster_for_each_author_entry(c, &l.sighting->who, update_entry_last_seen, &l);

@@ -169,11 +169,10 @@ static void answer_success(const struct submitted *p, const struct reply *reply,
 }
 
 /* The change has been made, even if the prediction has failed. */
-static void on_predicted(uint32_t code, const struct bytes *view, void *data)
+static void on_predicted(uint32_t, const struct bytes *view, void *data)
 {
     struct submitted *p = data;
 
-    (void)code;
     answer_success(p, p->reply, view);
     submitted_free(p);
 }

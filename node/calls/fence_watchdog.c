@@ -231,11 +231,10 @@ static void write_test_result_file(uv_work_t *work) /* Runs in a libuv worker th
     v->error = watchdog_record_test("", v->api->config.file->data_dir, v->passed) ? 0 : errno;
 }
 
-static void on_test_result_written(uv_work_t *work, int status)
+static void on_test_result_written(uv_work_t *work, int)
 {
     struct verdict *v = work->data;
 
-    (void)status;
     if (v->error != 0)
         rpc_reply_error(v->request, error_from_errno(v->error),
                         "the node cannot write to its data directory");

@@ -93,11 +93,10 @@ static void write_invitation(const struct cluster *c, const struct invitation *i
     sink_kv_str(s, "used_by", is_used ? key_id_text(&i->used_by).text : NULL);
 }
 
-uint32_t answer_invitations(const struct query *q, const struct view *v, struct sink *s)
+uint32_t answer_invitations(const struct query *, const struct view *v, struct sink *s)
 {
     const struct cluster *c = v->cluster;
 
-    (void)q;
     sink_array_begin(s);
     for (const struct invitation *i = NULL; (i = cluster_next_invitation(c, i)) != NULL;)
         write_invitation(c, i, s);

@@ -81,9 +81,8 @@ uint32_t answer_node(const struct query *q, const struct view *v, struct sink *s
     return 0;
 }
 
-uint32_t answer_networks(const struct query *q, const struct view *v, struct sink *s)
+uint32_t answer_networks(const struct query *, const struct view *v, struct sink *s)
 {
-    (void)q;
     if (cluster_level(v->cluster) < NETWORKS_LEVEL)
         return ERROR_CLUSTER_INCOMPATIBLE_VERSIONS;
     view_networks(v, s);
@@ -180,10 +179,8 @@ uint32_t answer_operation(const struct query *q, const struct view *v, struct si
     return q->ended && view_finished_operation(v, q->id, s) ? 0 : ERROR_NOT_FOUND;
 }
 
-uint32_t answer_agents(const struct query *q, const struct view *v, struct sink *s)
+uint32_t answer_agents(const struct query *, const struct view *, struct sink *s)
 {
-    (void)q;
-    (void)v;
     fence_agents_list(s);
     return 0;
 }

@@ -183,12 +183,11 @@ static void queue_forecast_work(struct round *round, uv_work_cb run, uv_after_wo
         abort(); /* uv_queue_work() fails only without a function to call. */
 }
 
-static void on_all_forecasts_finished(uv_work_t *work, int status)
+static void on_all_forecasts_finished(uv_work_t *work, int)
 {
     struct round *round = work->data;
     struct risk *r = round->risk;
 
-    (void)status;
     r->round = NULL;
     r->cost_ms = round->spent_ms;
     r->pause_until_ms = uv_now(r->api->config.loop) + PAUSE_MS_MIN + PAUSE_FACTOR * r->cost_ms;
@@ -207,11 +206,10 @@ static void on_all_forecasts_finished(uv_work_t *work, int status)
     answer_calls_and_schedule_forecasts(r);
 }
 
-static void on_forecast_made(uv_work_t *work, int status)
+static void on_forecast_made(uv_work_t *work, int)
 {
     struct round *round = work->data;
 
-    (void)status;
     round->awaits_child = false;
     if (round->needed == 0 || round->failed || round->risk->api->closing)
         queue_forecast_work(round, release_forecast_inputs, on_all_forecasts_finished);

@@ -76,13 +76,11 @@ static void write_certificate_conflict(const struct api *a, const struct cluster
     sink_kv_str(s, "discord", text[0] != '\0' ? text : NULL);
 }
 
-static void write_callers_losing_access(const struct api *a, const struct value *question,
-                                        struct sink *s)
+static void write_callers_losing_access(const struct api *a, const struct value *, struct sink *s)
 {
     const struct cluster *c = replica_cluster(a->config.replica);
     uint64_t now_ms = clock_boot_ms();
 
-    (void)question;
     sink_map_begin(s);
     write_certificate_conflict(a, c, s);
     sink_kv_uint(s, "watched_ms", now_ms - a->seen.complete_ms);

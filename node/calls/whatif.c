@@ -231,10 +231,7 @@ static uint32_t join_commands(struct whatif *w)
 }
 
 /* Do nothing, so that the loop has a turn for others. */
-static void whatif_pause(uv_work_t *work)
-{
-    (void)work;
-}
+static void whatif_pause(uv_work_t *) {}
 
 static bool only_moves_groups(const struct whatif *w)
 {

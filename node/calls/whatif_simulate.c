@@ -43,11 +43,10 @@ static void on_simulated_event(const struct event *e, uint64_t after_ms, void *d
     view_whatif_event(&w->view, e, after_ms, &w->to.sink);
 }
 
-static void on_baseline_event(const struct event *e, uint64_t after_ms, void *data)
+static void on_baseline_event(const struct event *e, uint64_t, void *data)
 {
     struct whatif *w = data;
 
-    (void)after_ms;
     group_changes_add_event(&w->traces, w->view.cluster, e);
 }
 

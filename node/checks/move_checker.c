@@ -130,11 +130,10 @@ static void on_target_answer(const struct inquiry_answer *answer, void *data)
 
 /* ---------------------------------------------------------------------- reporting */
 
-static void on_reported(uint32_t code, const struct reply *reply, void *data)
+static void on_reported(uint32_t code, const struct reply *, void *data)
 {
     struct asking *k = data;
 
-    (void)reply;
     k->is_reporting = false;
     k->has_failed = code != 0;
 }

@@ -611,11 +611,10 @@ static void on_file_findings_changed(uint64_t resource, bool is_repaired, void *
         report_resource_can_start(s, r);
 }
 
-static void on_same_files_hashed(const struct check_results *hashes, bool is_whole, void *data)
+static void on_same_files_hashed(const struct check_results *hashes, bool, void *data)
 {
     struct standby *s = data;
 
-    (void)is_whole;
     s->hashing = NULL;
     check_results_drop_node(&s->hashes, s->config.self);
     check_results_add_all(&s->hashes, hashes);

@@ -430,8 +430,7 @@ static void on_guest_check_exit(int end, void *data)
     finish_check(k, k->lack, (struct disk_report){0});
 }
 
-static void on_running_xml(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+static void on_running_xml(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct standby_check *k = data;
     struct bytes first = k->question;
@@ -440,7 +439,6 @@ static void on_running_xml(uint32_t code, const char *message, const struct valu
     struct arena a = {0};
     struct msgpack_sink m;
 
-    (void)message;
     if (code != 0 || k->is_killed || !value_get_str(result, "xml", RUNNING_XML_BYTES_MAX, &xml) ||
         msgpack_read(first.data, first.len, &a, &question) != 0) {
         arena_release(&a);

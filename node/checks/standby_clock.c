@@ -16,12 +16,10 @@ static void set_clock_result(struct standby *s, struct standby_clock clock)
     s->clock = clock;
 }
 
-static void on_peer_clock_reply(uint32_t code, const char *message, const struct value *result,
-                                void *data)
+static void on_peer_clock_reply(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct standby *s = data;
 
-    (void)message;
     if (code == 0) {
         struct clock_offset offset = clock_offset_read(result, s->clock_asked_ms);
         bool differs = clock_offsets_differ(offset, (struct clock_offset){0});

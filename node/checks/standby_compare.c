@@ -178,11 +178,10 @@ static void answer_standby(struct served_comparison *k, const char *seen)
     free(k);
 }
 
-static void on_owner_observed(const char *lack, const struct disk_report *disk, void *data)
+static void on_owner_observed(const char *lack, const struct disk_report *, void *data)
 {
     struct served_comparison *k = data;
 
-    (void)disk;
     answer_standby(k, lack != NULL ? standby_check_observations(k->check) : NULL);
 }
 
@@ -354,14 +353,12 @@ static void judge_filtered_port(struct comparison *k, const struct resource *r, 
         scan->probes[scan->count++] = port_probe_open(&floating, port);
 }
 
-static void on_owner_answer(uint32_t code, const char *message, const struct value *result,
-                            void *data)
+static void on_owner_answer(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct comparison *k = data;
     const struct resource *r = find_resource_online_on(k->standby, k->resource, k->memory->owner);
     const char *fault = NULL;
 
-    (void)message;
     if (r == NULL || code != 0) {
         bool may_answer_later = r == NULL || code == ERROR_TIMEOUT ||
                                 code == ERROR_CONNECTION_ABORTED || code == RPC_S_SERVER_TOO_BUSY;

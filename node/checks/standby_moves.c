@@ -66,13 +66,12 @@ static const struct resource *find_named_resource(const struct standby *s,
                                                       value_number(params, "resource"));
 }
 
-static void on_target_checked(const char *lack, const struct disk_report *disk, void *data)
+static void on_target_checked(const char *lack, const struct disk_report *, void *data)
 {
     struct served_check *k = data;
     /* A check without the running guest has shown nothing about it. */
     bool is_answer = lack != NULL && (lack[0] != '\0' || !standby_check_missed_guest(k->check));
 
-    (void)disk;
     if (is_answer)
         standby_recheck_if_result_differs(k->standby, k->resource, lack[0] != '\0');
     finish_served_check(k, "lack", is_answer ? lack : NULL);
@@ -100,11 +99,10 @@ void standby_serve_move_check(struct standby *s, const struct value *params,
     arena_release(&a);
 }
 
-static void on_running_xml_printed(const char *lack, const struct disk_report *disk, void *data)
+static void on_running_xml_printed(const char *lack, const struct disk_report *, void *data)
 {
     struct served_check *k = data;
 
-    (void)disk;
     finish_served_check(k, "xml", lack != NULL ? standby_check_running_xml(k->check) : NULL);
 }
 

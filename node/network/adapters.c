@@ -267,12 +267,11 @@ static bool read_netlink_notifications(int fd)
     return matter;
 }
 
-static void on_netlink_readable(uv_poll_t *poll, int status, int events)
+static void on_netlink_readable(uv_poll_t *poll, int status, int)
 {
     struct adapters *a = poll->data;
     bool matter = read_netlink_notifications(a->fd);
 
-    (void)events;
     if (status != 0) /* libuv stops polling when the socket reports a receive buffer overflow. */
         uv_poll_start(poll, UV_READABLE, on_netlink_readable);
     if (!matter || a->changed)

@@ -127,12 +127,10 @@ static void finish_attempt(struct initial_member *o, const char *refusal)
         rpc_close(o->conn);
 }
 
-static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+static void on_closed(struct rpc_conn *, uint32_t, void *data)
 {
     struct initial_member *o = data;
 
-    (void)conn;
-    (void)code;
     o->conn = NULL;
 }
 
@@ -146,13 +144,12 @@ static bool no_member_key_is_known(const struct bootstrap_keys *f)
     return true;
 }
 
-static void on_key_registration_reply(uint32_t code, const char *message,
-                                      const struct value *result, void *data)
+static void on_key_registration_reply(uint32_t code, const char *message, const struct value *,
+                                      void *data)
 {
     struct initial_member *o = data;
     const struct bootstrap_keys_config *c = &o->bootstrap->config;
 
-    (void)result;
     if (o->conn == NULL || o->bootstrap->closing)
         return;
     if (code == 0)

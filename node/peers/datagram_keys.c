@@ -70,7 +70,7 @@ static bool derive_key(struct datagram_key *key, struct packet_agreement *a, enu
 
 /* --------------------------------------------------------------------- caller */
 
-static void on_key_answer(uint32_t code, const char *text, const struct value *result, void *data)
+static void on_key_answer(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct link *l = data;
     struct contact *c = l->peer->contact;
@@ -78,7 +78,6 @@ static void on_key_answer(uint32_t code, const char *text, const struct value *r
     struct packet_agreement a = {.nodes = {config->id, l->peer->id}, .epoch = config->epoch};
     struct datagram_key key = {0};
 
-    (void)text;
     if (l != l->peer->current)
         return;
     /* COMPAT(e6146c99): an older daemon does not support UDP messages, so stop asking it. */

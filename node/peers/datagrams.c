@@ -71,12 +71,11 @@ static bool receive_over_tcp(const struct contact *c, const struct rpc_conn *con
     return true;
 }
 
-static void on_tcp_answer(uint32_t code, const char *text, const struct value *result, void *data)
+static void on_tcp_answer(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct link *l = data;
     struct contact *c = l->peer->contact;
 
-    (void)text;
     l->datagrams.unanswered -= l->datagrams.unanswered > 0;
     if (code == 0 && l->taken && receive_over_tcp(c, l->conn, result, NULL))
         failure_streak_add(&c->tcp_only, datagrams_now_ms(c->datagrams));

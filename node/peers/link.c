@@ -47,12 +47,10 @@ void link_close(struct link *l)
         rpc_close(l->conn); /* on_closed() frees the slot. */
 }
 
-static void on_closed(struct rpc_conn *c, uint32_t code, void *data)
+static void on_closed(struct rpc_conn *, uint32_t, void *data)
 {
     struct link *l = data;
 
-    (void)c;
-    (void)code;
     link_detach(l);
     l->conn = NULL;
     l->taken = false;
@@ -278,12 +276,10 @@ static const char *check_key_and_send_hello(struct link *l, const struct value *
     return fault;
 }
 
-static void on_keys_answer(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+static void on_keys_answer(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct link *l = data;
 
-    (void)message;
     if (!link_is_opening(l) || l->conn == NULL)
         return;
     if (code == ERROR_CONNECTION_ABORTED) {

@@ -47,14 +47,13 @@ static void replace(struct past *p, struct cluster *c)
     p->later = p->rest_ms = 0;
 }
 
-static bool on_snapshot(uint64_t position, const uint8_t *state, size_t len, void *data)
+static bool on_snapshot(uint64_t, const uint8_t *state, size_t len, void *data)
 {
     struct past *p = data;
     struct arena arena = {0};
     const struct value *v;
     struct cluster *c = NULL;
 
-    (void)position;
     if (msgpack_read(state, len, &arena, &v) == 0)
         cluster_read(v, &c);
     arena_release(&arena);
@@ -124,15 +123,13 @@ static bool apply(struct past *p, uint64_t stamp_ms, const struct value *v, stru
     return true;
 }
 
-static bool on_command(uint64_t position, uint64_t stamp_ms, const uint8_t *command, size_t len,
-                       void *data)
+static bool on_command(uint64_t, uint64_t stamp_ms, const uint8_t *command, size_t len, void *data)
 {
     struct past *p = data;
     struct arena arena = {0};
     const struct value *v;
     bool more;
 
-    (void)position;
     p->unreadable = msgpack_read(command, len, &arena, &v) != 0;
     more = !p->unreadable && apply(p, stamp_ms, v, &arena);
     arena_release(&arena);

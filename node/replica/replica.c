@@ -453,14 +453,13 @@ static uint64_t origin_of(uint64_t stamp_ms, const uint8_t *command, size_t len)
     return digest_bytes(words, sizeof words) | 1;
 }
 
-void replica_apply(struct replica *r, uint64_t position, uint64_t stamp_ms, const uint8_t *command,
+void replica_apply(struct replica *r, uint64_t, uint64_t stamp_ms, const uint8_t *command,
                    size_t len, void *request)
 {
     struct arena arena = {0};
     const struct value *v;
     uint64_t at, digest;
 
-    (void)position;
     if (cluster_index(r->cluster) == 0 && r->origin == 0)
         r->origin = origin_of(stamp_ms, command, len);
     if (msgpack_read(command, len, &arena, &v) != 0)

@@ -28,21 +28,18 @@ static void count_nil(struct sink *s)
     count_bytes(s, 0);
 }
 
-static void count_bool(struct sink *s, bool b)
+static void count_bool(struct sink *s, bool)
 {
-    (void)b;
     count_bytes(s, 0);
 }
 
-static void count_uint(struct sink *s, uint64_t u)
+static void count_uint(struct sink *s, uint64_t)
 {
-    (void)u;
     count_bytes(s, NUMBER_BYTES);
 }
 
-static void count_integer(struct sink *s, int64_t i)
+static void count_integer(struct sink *s, int64_t)
 {
-    (void)i;
     count_bytes(s, NUMBER_BYTES);
 }
 
@@ -51,21 +48,18 @@ static void count_real(struct sink *s, double d)
     count_bytes(s, sizeof d);
 }
 
-static void count_str(struct sink *s, const char *str, size_t len)
+static void count_str(struct sink *s, const char *, size_t len)
 {
-    (void)str;
     count_bytes(s, len);
 }
 
-static void count_bin(struct sink *s, const void *bin, size_t len)
+static void count_bin(struct sink *s, const void *, size_t len)
 {
-    (void)bin;
     count_bytes(s, len);
 }
 
-static void count_container(struct sink *s, uint32_t items)
+static void count_container(struct sink *s, uint32_t)
 {
-    (void)items;
     count_bytes(s, 0);
 }
 

@@ -645,9 +645,8 @@ static bool load_monitor_request(struct driver *d, uint64_t offset)
 
 /* ------------------------------------------------------------------- serving */
 
-enum driver_outcome driver_release_noop(struct driver *d)
+enum driver_outcome driver_release_noop(struct driver *)
 {
-    (void)d;
     return DRIVER_DONE;
 }
 

@@ -18,22 +18,19 @@ static void insert_option(const char *const *start, const char *option, const ch
         *ret++ = *start++;
 }
 
-static void add_t(const char *const *start, const char **ret, struct arena *a)
+static void add_t(const char *const *start, const char **ret, struct arena *)
 {
-    (void)a;
     insert_option(start, "-t", ret);
 }
 
-static void add_c(const char *const *start, const char **ret, struct arena *a)
+static void add_c(const char *const *start, const char **ret, struct arena *)
 {
-    (void)a;
     insert_option(start, "-c", ret);
 }
 
 /* apachectl takes the action with or without -k, and passes other options on to the server. */
-static void make_apache_test(const char *const *start, const char **ret, struct arena *a)
+static void make_apache_test(const char *const *start, const char **ret, struct arena *)
 {
-    (void)a;
     *ret++ = *start++;
     *ret++ = "-t";
     for (; *start != NULL; start++)
@@ -42,11 +39,10 @@ static void make_apache_test(const char *const *start, const char **ret, struct 
 }
 
 /* Of named's options, only the root directory and the file matter to named-checkconf. */
-static void make_bind_test(const char *const *start, const char **ret, struct arena *a)
+static void make_bind_test(const char *const *start, const char **ret, struct arena *)
 {
     const char *root = NULL, *file = NULL;
 
-    (void)a;
     for (start++; *start != NULL; start++) {
         if (text_starts_with(*start, "-t"))
             root = (*start)[2] != '\0' ? *start + 2 : start[1];
@@ -62,9 +58,8 @@ static void make_bind_test(const char *const *start, const char **ret, struct ar
 }
 
 /* The last word is the action, as in `postfix start` and `postmulti -i NAME -p start`. */
-static void make_postfix_test(const char *const *start, const char **ret, struct arena *a)
+static void make_postfix_test(const char *const *start, const char **ret, struct arena *)
 {
-    (void)a;
     *ret++ = *start++;
     for (; start[0] != NULL && start[1] != NULL; start++)
         *ret++ = *start;

@@ -110,13 +110,11 @@ static void request_log_rate_check(struct guardians *gs, int watch)
 }
 
 /* The inotify queue cannot overflow: watches are one-shot. File events have a fixed size. */
-static void on_log_written(uv_poll_t *poll, int status, int events)
+static void on_log_written(uv_poll_t *poll, int, int)
 {
     struct guardians *gs = poll->data;
     struct inotify_event event;
 
-    (void)status;
-    (void)events;
     for (unsigned i = 0; i < 64 && read(gs->watch.logs, &event, sizeof event) == sizeof event; i++)
         if ((event.mask & IN_MODIFY) != 0)
             request_log_rate_check(gs, event.wd);

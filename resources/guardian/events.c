@@ -140,12 +140,10 @@ bool guardian_receive_message(struct guardian *g)
     return false;
 }
 
-void guardian_on_readable(uv_poll_t *poll, int status, int events)
+void guardian_on_readable(uv_poll_t *poll, int, int)
 {
     struct guardian *g = poll->data;
 
-    (void)status;
-    (void)events;
     while (guardian_receive_message(g))
         continue;
 }

@@ -294,12 +294,11 @@ static void wake_all(const struct guardians *gs)
 
 /* The waker also needs this handler to repeat: the kernel suspends a timer whose signal is
  * ignored. */
-static void guardians_on_woken(uv_signal_t *handle, int signal_number)
+static void guardians_on_woken(uv_signal_t *handle, int)
 {
     const struct guardians *gs = handle->data;
     uint64_t end_ms = gs->deadline != NULL ? atomic_load(&gs->deadline->at_ms) : 0;
 
-    (void)signal_number;
     if (end_ms != 0 && clock_boot_ms() >= end_ms)
         wake_all(gs);
 }

@@ -158,8 +158,7 @@ static void reap_children(struct guardians *gs)
     }
 }
 
-void guardians_on_sigchld(uv_signal_t *handle, int signal_number)
+void guardians_on_sigchld(uv_signal_t *handle, int)
 {
-    (void)signal_number;
     reap_children(handle->data);
 }

@@ -141,9 +141,8 @@ static void host_shutdown(struct host *h)
     finish_if_idle(h);
 }
 
-static void host_on_sigterm(uv_signal_t *handle, int signal_number)
+static void host_on_sigterm(uv_signal_t *handle, int)
 {
-    (void)signal_number;
     host_shutdown(handle->data);
 }
 
@@ -455,11 +454,10 @@ static void host_on_notification(struct rpc_conn *c, const char *method, const s
     suspension_on_lease(h);
 }
 
-static void host_on_closed(struct rpc_conn *c, uint32_t code, void *data)
+static void host_on_closed(struct rpc_conn *c, uint32_t, void *data)
 {
     struct host *h = data;
 
-    (void)code;
     if (c != h->daemon)
         return;
     log_info("monitor", "holdfastd disconnected; resources keep running while the lease is valid");

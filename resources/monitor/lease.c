@@ -214,15 +214,13 @@ uint64_t lease_incarnation(const struct lease *l)
     return l->incarnation;
 }
 
-static void lease_on_timer(uv_poll_t *poll, int status, int events)
+static void lease_on_timer(uv_poll_t *poll, int, int)
 {
     struct lease *l = poll->data;
     uint64_t times;
     ssize_t n = read(l->timer, &times, sizeof times);
 
     (void)n; /* Read only so that the descriptor stops being readable. */
-    (void)status;
-    (void)events;
     lease_check(l);
     lease_arm(l); /* The timer may fire early (clock_timer_ms()). */
 }

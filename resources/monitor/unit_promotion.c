@@ -197,13 +197,11 @@ static struct handler *promotion_open(const struct handler_context *context)
     return h;
 }
 
-static void promotion_online(struct handler *h, const uint8_t *instructions, size_t len)
+static void promotion_online(struct handler *h, const uint8_t *, size_t)
 {
     const struct unit_env *env = h->unit->env;
     struct unit *copy = env->find(h->unit->life->promotes, env->data);
 
-    (void)instructions;
-    (void)len;
     if (copy == NULL || !unit_is_live(copy)) {
         record_first_failure(h, ERROR_RESOURCE_NOT_ONLINE,
                              xstrdup("the copy to promote is not running on this node"));
@@ -223,10 +221,8 @@ static void promotion_online(struct handler *h, const uint8_t *instructions, siz
     promotion_schedule_reconcile(h->unit);
 }
 
-static void promotion_offline(struct handler *h, const uint8_t *instructions, size_t len)
+static void promotion_offline(struct handler *h, const uint8_t *, size_t)
 {
-    (void)instructions;
-    (void)len;
     h->stops = true;
     if (h->unit->life->context.releases) /* The copy stays promoted. */
         detach_from_clone_instance(h);

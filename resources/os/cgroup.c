@@ -160,13 +160,11 @@ static bool is_frozen_or_kernel_thread(long thread)
 }
 
 /* Returns 1, which stops the walk, if a thread may run. */
-static int check_threads_file(const char *path, const struct stat *status, int kind,
-                              struct FTW *place)
+static int check_threads_file(const char *path, const struct stat *, int kind, struct FTW *place)
 {
     bool frozen = true;
     char line[32];
 
-    (void)status;
     if (strcmp(path + place->base, "cgroup.threads") != 0)
         return kind == FTW_DNR;
     FILE *file = fopen(path, "re");

@@ -17,9 +17,8 @@ struct loading {
     size_t size;
 };
 
-static void on_variable(const char *name, const char *value, void *data)
+static void on_variable(const char *name, const char *value, void *)
 {
-    (void)data;
     setenv(name, value, strncmp(name, "HOLDFAST_", 9) != 0);
 }
 

@@ -61,12 +61,10 @@ static void on_timer(uv_timer_t *timer)
         uv_timer_start(timer, on_timer, spawn_idle_ms(&e->child) + UINT64_C(1), 0);
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+static void on_readable(uv_poll_t *poll, int, int)
 {
     struct subprocess *e = poll->data;
 
-    (void)status;
-    (void)events;
     on_timer(&e->timer);
 }
 

@@ -84,9 +84,8 @@ const char *given_check_host_bits(const char *text, const uint8_t bytes[4], uint
                         text);
 }
 
-const char *given_check_interface(const char *text, struct arena *a)
+const char *given_check_interface(const char *text, struct arena *)
 {
-    (void)a;
     if (strlen(text) < IF_NAMESIZE && strpbrk(text, "/ \t\r\n") == NULL)
         return NULL;
     return "give the name of one interface, with at most 15 characters, such as eth0";

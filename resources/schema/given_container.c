@@ -131,11 +131,10 @@ const char *given_check_ports(const char *text, struct arena *a)
 
 /* ---------------------------------------------------------- other properties */
 
-const char *given_check_volume(const char *text, struct arena *a)
+const char *given_check_volume(const char *text, struct arena *)
 {
     size_t len = strcspn(text, ":");
 
-    (void)a;
     if (len == 0 || text[len] != ':' || text[len + 1] != '/')
         return "expected SOURCE:TARGET[:OPTIONS] with an absolute TARGET";
     if (text[0] != '/' && !isalnum((unsigned char)text[0]))
@@ -143,24 +142,22 @@ const char *given_check_volume(const char *text, struct arena *a)
     return NULL;
 }
 
-const char *given_check_container_name(const char *text, struct arena *a)
+const char *given_check_container_name(const char *text, struct arena *)
 {
     const char *name = text + (text[0] == '/'); /* Docker shows names with a slash. */
     bool valid = isalnum((unsigned char)name[0]) != 0;
 
-    (void)a;
     for (const char *c = name; *c != '\0'; c++)
         valid &= isalnum((unsigned char)*c) || strchr("_.-", *c) != NULL;
     return valid ? NULL : "give a letter or digit, followed by letters, digits and _ . -";
 }
 
-const char *given_check_image(const char *text, struct arena *a)
+const char *given_check_image(const char *text, struct arena *)
 {
     const char *slash = strrchr(text, '/');
     bool valid = strpbrk(text, " \t\r\n") == NULL && strncmp(text, "http://", 7) != 0 &&
                  strncmp(text, "https://", 8) != 0;
 
-    (void)a;
     for (const char *c = slash != NULL ? slash : text; strchr(":@", *c) == NULL; c++)
         valid &= !isupper((unsigned char)*c);
     return valid ? NULL : "expected [REGISTRY/]NAME[:TAG], with NAME in lower case";

@@ -31,9 +31,8 @@ const char *given_check_mount_point(const char *text, struct arena *a)
                   : type_path_fault(text, a);
 }
 
-const char *given_check_mount_options(const char *text, struct arena *a)
+const char *given_check_mount_options(const char *text, struct arena *)
 {
-    (void)a;
     /* Only the value of an option may contain a space. */
     if (text[strcspn(text, "= ")] == ' ' ||
         (strchr(text, '"') == NULL && strstr(text, ", ") != NULL))

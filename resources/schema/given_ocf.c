@@ -30,12 +30,11 @@ static bool is_reserved_action(const char *action)
     return false;
 }
 
-const char *given_check_control_action(const char *item, struct arena *a)
+const char *given_check_control_action(const char *item, struct arena *)
 {
     uint32_t function;
     const char *action = given_parse_control_action(item, &function);
 
-    (void)a;
     if (action == NULL)
         return "expected FUNCTION:ACTION, as in 1:reload";
     return is_reserved_action(action) ? "only the cluster may run this action" : NULL;

@@ -222,9 +222,8 @@ size_t given_find_password(const char *text)
     return 0;
 }
 
-const char *given_check_single_line(const char *text, struct arena *a)
+const char *given_check_single_line(const char *text, struct arena *)
 {
-    (void)a;
     return strpbrk(text, "\r\n") != NULL ? "each item must be a single line" : NULL;
 }
 
@@ -239,9 +238,8 @@ const char *given_check_setting(const char *text, struct arena *a)
     return given_check_single_line(text, a);
 }
 
-const char *given_check_role(const char *text, struct arena *a)
+const char *given_check_role(const char *text, struct arena *)
 {
-    (void)a;
     if (strpbrk(text, "\"\\\r\n") != NULL || text[0] == '/' || strlen(text) > ROLE_BYTES_MAX)
         return "give the name of a role, of at most 63 bytes, without a leading slash, a double "
                "quote, a backslash or a line break";

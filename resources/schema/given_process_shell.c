@@ -18,12 +18,11 @@ static bool syntax_is_too_complex(const char *at, bool in_quotes)
            text_starts_with(at, "[[") || text_starts_with(at, "((");
 }
 
-const char *given_check_shell_command(const char *text, struct arena *a)
+const char *given_check_shell_command(const char *text, struct arena *)
 {
     bool in_quotes = false, awaits_command = false;
     int depth = 0; /* Parenthesis depth; `case` patterns may take it below 0. */
 
-    (void)a;
     for (const char *at = text; *at != '\0'; at++) {
         if (syntax_is_too_complex(at, in_quotes))
             return NULL;

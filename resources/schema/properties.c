@@ -333,9 +333,8 @@ const char *type_start_fault(const struct type *t, const struct value *propertie
     return fault == NULL && t->fault != NULL ? t->fault(t, properties, a) : fault;
 }
 
-const char *type_path_fault(const char *text, struct arena *a)
+const char *type_path_fault(const char *text, struct arena *)
 {
-    (void)a;
     if (text[0] != '/')
         return "give an absolute path, which begins with /";
     return strlen(text) >= PATH_MAX ? "the path is too long" : NULL;

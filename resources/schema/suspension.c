@@ -2,12 +2,8 @@
 
 #include "resources/schema/types.h"
 
-struct suspendability type_always_suspends(const struct type *t, const struct value *properties,
-                                           uint32_t budget_ms)
+struct suspendability type_always_suspends(const struct type *, const struct value *, uint32_t)
 {
-    (void)t;
-    (void)properties;
-    (void)budget_ms;
     return (struct suspendability){SUSPEND_BY_DEFAULT, NULL};
 }
 

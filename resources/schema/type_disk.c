@@ -5,11 +5,10 @@
 
 enum { IN_FLIGHT_MS = 250 }; /* Stop time to allow for disk writes that are in flight. */
 
-const char *given_check_disk_fencing(const char *text, struct arena *a)
+const char *given_check_disk_fencing(const char *text, struct arena *)
 {
     enum disk_fencing fencing;
 
-    (void)a;
     return disk_fencing_parse(text, &fencing) ? NULL
                                               : "give auto, reservation, watchdog, wait or none";
 }
@@ -27,9 +26,8 @@ struct suspendability get_disk_suspendability(const struct type *t, const struct
     return type_always_suspends(t, set, budget_ms);
 }
 
-static const char *validate_device_property(const char *text, struct arena *a)
+static const char *validate_device_property(const char *text, struct arena *)
 {
-    (void)a;
     if (text[0] == '/' || (device_is_tag(text) && text[strcspn(text, "=") + 1] != '\0'))
         return NULL;
     return "give a path such as /dev/disk/by-id/..., LABEL=... or UUID=...";

@@ -5,11 +5,10 @@
 enum { LABEL_BYTES_MAX = 63, DNS_NAME_BYTES_MAX = 253 };
 
 /* Validate a DNS name. It is put into a script for nsupdate, so this also prevents injection. */
-static const char *validate_dns_name(const char *text, struct arena *a)
+static const char *validate_dns_name(const char *text, struct arena *)
 {
     bool is_valid = strlen(text) <= DNS_NAME_BYTES_MAX;
 
-    (void)a;
     for (size_t len; is_valid && *text != '\0'; text += len + (text[len] == '.')) {
         len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-");
         is_valid = len > 0 && len <= LABEL_BYTES_MAX && text[0] != '-' && text[len - 1] != '-';
@@ -19,11 +18,10 @@ static const char *validate_dns_name(const char *text, struct arena *a)
                       "app.example.com";
 }
 
-static const char *validate_dns_server(const char *text, struct arena *a)
+static const char *validate_dns_server(const char *text, struct arena *)
 {
     struct address server;
 
-    (void)a;
     if (address_parse(text, 1, &server) == 0 && !server.is_unix && strpbrk(text, " \t\r\n") == NULL)
         return NULL;
     return "give one server in each item, such as 10.0.0.53 or [2001:db8::53]:5353";

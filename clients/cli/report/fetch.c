@@ -57,14 +57,8 @@ static bool on_export_call(struct remote *remote, struct remote_call *request, s
 }
 
 /* Ignore a failed export: the manifest notes that the definition is missing. */
-static void on_export_refusal(struct remote *remote, const char *about, uint32_t code,
-                              const char *cause, const char *remedy)
+static void on_export_refusal(struct remote *, const char *, uint32_t, const char *, const char *)
 {
-    (void)remote;
-    (void)about;
-    (void)code;
-    (void)cause;
-    (void)remedy;
 }
 
 static void export_definition(struct bug_report *r)

@@ -51,13 +51,12 @@ static int say(struct cli *cli, const struct change *change, const struct value 
 
 /* A `find_done` for going offline: the group or resource is not "already offline" while its lost
  * node may still run it. */
-static const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t index)
+static const char *change_find_offline(struct cli *cli, const struct change *change, uint64_t)
 {
     struct arena *a = &cli->arena;
     const struct value *object =
         cli_read_quietly(cli, arena_printf(a, "%s.get", change->kind), change->name);
 
-    (void)index;
     return value_is_true(object, "may_still_run")
                ? arena_printf(a, "desired state is offline; it may still run on %s, which is down",
                               text_owner(a, object))

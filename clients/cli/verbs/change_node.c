@@ -67,7 +67,7 @@ int run_node_pause(struct cli *cli)
 }
 
 /* Name the level, and the nodes that keep the cluster below what another node knows. */
-static const char *find_level(struct cli *cli, const struct change *change, uint64_t index)
+static const char *find_level(struct cli *cli, const struct change *change, uint64_t)
 {
     const struct value *nodes = cli_read_quietly(cli, "node.list", NULL);
     uint64_t level = value_number(cli_read_quietly(cli, "cluster.get", NULL), "level"), newest = 0;
@@ -75,7 +75,6 @@ static const char *find_level(struct cli *cli, const struct change *change, uint
     const char *older = "";
     bool are_upgraded = true;
 
-    (void)index;
     for (uint32_t i = 0; nodes != NULL && nodes->type == VALUE_ARRAY && i < nodes->len; i++) {
         uint64_t known = value_number(&nodes->items[i], "level_max");
 

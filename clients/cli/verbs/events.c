@@ -112,9 +112,8 @@ static void follow_show(const struct cli *cli, struct arena *a, const struct val
 }
 
 /* A node that is back without a quorum cannot tell who may read. That is no reason to give up. */
-static bool is_passing(struct cli *cli, uint32_t code)
+static bool is_passing(struct cli *, uint32_t code)
 {
-    (void)cli;
     return code == ERROR_NOT_READY;
 }
 

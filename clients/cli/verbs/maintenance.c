@@ -7,11 +7,10 @@
 #include "clients/cli/output/output.h"
 #include "clients/cli/wait/wait.h"
 
-static bool group_should_run_but_is_down(struct cli *cli, const struct value *group)
+static bool group_should_run_but_is_down(struct cli *, const struct value *group)
 {
     const char *spare;
 
-    (void)cli;
     return field_equals(group, "persistent", "Online") &&
            !value_get_str(group, "spare", SIZE_MAX, &spare) &&
            (field_equals(group, "state", "Failed") || field_equals(group, "state", "Offline"));

@@ -9,11 +9,10 @@ static const char *format_cidr(struct arena *a, const struct value *v)
     return arena_printf(a, "%s/%s", text_field(a, v, "address"), text_field(a, v, "prefix_length"));
 }
 
-static const char *format_network_role(struct arena *a, const struct value *network)
+static const char *format_network_role(struct arena *, const struct value *network)
 {
     uint64_t role = value_number(network, "role");
 
-    (void)a;
     return role == 0 ? "none" : role == 1 ? "cluster" : "all";
 }
 

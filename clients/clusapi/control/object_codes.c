@@ -28,9 +28,8 @@ static uint32_t read_input_text(const struct control *c, const char **ret)
     return *ret != NULL ? ERROR_SUCCESS : ERROR_INVALID_NAME;
 }
 
-uint32_t control_return_empty(struct control *c)
+uint32_t control_return_empty(struct control *)
 {
-    (void)c;
     return ERROR_SUCCESS;
 }
 

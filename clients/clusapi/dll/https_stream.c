@@ -209,12 +209,11 @@ static DWORD WINAPI request_worker_thread(void *data)
 
 /* ---------------------------------------------------- on the caller's thread */
 
-int client_stream_send(struct client_stream *s, const struct bytes *data, uint64_t deadline_ms)
+int client_stream_send(struct client_stream *s, const struct bytes *data, uint64_t)
 {
     const struct value *request;
     struct arena a = {0};
 
-    (void)deadline_ms;
     if (msgpack_read(data->data, data->len, &a, &request) != ERROR_SUCCESS) {
         arena_release(&a);
         return EBADMSG;

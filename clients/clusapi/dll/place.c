@@ -255,10 +255,7 @@ const char *place_host_name(struct arena *a)
 }
 
 /* Holdfast starts services only on its nodes, which run Linux. */
-uint32_t place_connect_service(struct arena *a, struct client **ret, const char **ret_resource)
+uint32_t place_connect_service(struct arena *, struct client **, const char **)
 {
-    (void)a;
-    (void)ret;
-    (void)ret_resource;
     return ERROR_INVALID_HANDLE;
 }

@@ -47,13 +47,12 @@ char *secure_getenv(const char *name)
     return is_set ? value : NULL;
 }
 
-int dprintf(int fd, const char *format, ...)
+int dprintf(int, const char *format, ...)
 {
     char text[2048];
     va_list args;
     DWORD len = 0;
 
-    (void)fd;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
@@ -62,9 +61,8 @@ int dprintf(int fd, const char *format, ...)
     return (int)len;
 }
 
-ssize_t getrandom(void *to, size_t len, unsigned flags)
+ssize_t getrandom(void *to, size_t len, unsigned)
 {
-    (void)flags;
     if (BCRYPT_SUCCESS(BCryptGenRandom(NULL, to, (ULONG)len, BCRYPT_USE_SYSTEM_PREFERRED_RNG)))
         return (ssize_t)len;
     errno = EIO;
@@ -81,26 +79,23 @@ static uint64_t timespec_to_millis(const struct timespec *time)
     return (uint64_t)time->tv_sec * 1000 + (uint64_t)time->tv_nsec / 1000000;
 }
 
-int clock_gettime(int clock, struct timespec *ret)
+int clock_gettime(int, struct timespec *ret)
 {
     uint64_t ms = clock_boot_ms();
 
-    (void)clock;
     *ret = (struct timespec){.tv_sec = (time_t)(ms / 1000), .tv_nsec = (long)(ms % 1000) * 1000000};
     return 0;
 }
 
-int nanosleep(const struct timespec *duration, struct timespec *ret_left)
+int nanosleep(const struct timespec *duration, struct timespec *)
 {
-    (void)ret_left;
     Sleep((DWORD)timespec_to_millis(duration));
     return 0;
 }
 
 /* Poll, because Windows cannot wait for an SRW lock with a timeout. */
-int pthread_mutex_clocklock(pthread_mutex_t *mutex, int clock, const struct timespec *until)
+int pthread_mutex_clocklock(pthread_mutex_t *mutex, int, const struct timespec *until)
 {
-    (void)clock;
     for (; !TryAcquireSRWLockExclusive(mutex); Sleep(1))
         if (clock_boot_ms() >= timespec_to_millis(until))
             return ETIMEDOUT;
@@ -113,12 +108,11 @@ int pthread_cond_wait(pthread_cond_t *cond, pthread_mutex_t *mutex)
     return 0;
 }
 
-int pthread_cond_clockwait(pthread_cond_t *cond, pthread_mutex_t *mutex, int clock,
+int pthread_cond_clockwait(pthread_cond_t *cond, pthread_mutex_t *mutex, int,
                            const struct timespec *until)
 {
     uint64_t now_ms = clock_boot_ms();
 
-    (void)clock;
     if (now_ms >= timespec_to_millis(until))
         return ETIMEDOUT;
     /* Report a timeout as a spurious wakeup: the caller's next call sees that the time is over. */

@@ -23,14 +23,12 @@ static LSTATUS cluster_key_open(LPCWSTR path, REGSAM access, PHKEY ret)
     return code;
 }
 
-LSTATUS WINAPI RegOpenKeyExW(HKEY hKey, LPCWSTR lpSubKey, DWORD ulOptions, REGSAM samDesired,
-                             PHKEY phkResult)
+LSTATUS WINAPI RegOpenKeyExW(HKEY hKey, LPCWSTR lpSubKey, DWORD, REGSAM samDesired, PHKEY phkResult)
 {
     const size_t len = wcslen(CLUSREG_KEYNAME_CLUSTER);
     REGSAM access = samDesired & ~(REGSAM)(KEY_WOW64_32KEY | KEY_WOW64_64KEY);
     LPCWSTR path = lpSubKey != NULL ? lpSubKey : L"";
 
-    (void)ulOptions;
     if (!is_predefined_root_key(hKey))
         return ClusterRegOpenKey(hKey, path, access, phkResult);
     if (hKey != HKEY_LOCAL_MACHINE || _wcsnicmp(path, CLUSREG_KEYNAME_CLUSTER, len) != 0 ||
@@ -44,10 +42,9 @@ LSTATUS WINAPI RegCloseKey(HKEY hKey)
     return is_predefined_root_key(hKey) ? ERROR_SUCCESS : ClusterRegCloseKey(hKey);
 }
 
-LSTATUS WINAPI RegQueryValueExW(HKEY hKey, LPCWSTR lpValueName, LPDWORD lpReserved, LPDWORD lpType,
+LSTATUS WINAPI RegQueryValueExW(HKEY hKey, LPCWSTR lpValueName, LPDWORD, LPDWORD lpType,
                                 LPBYTE lpData, LPDWORD lpcbData)
 {
-    (void)lpReserved;
     if (is_predefined_root_key(hKey))
         return ERROR_FILE_NOT_FOUND;
     return ClusterRegQueryValue(hKey, lpValueName != NULL ? lpValueName : L"", lpType, lpData,
@@ -62,30 +59,26 @@ static void return_empty_key_class(LPWSTR text, LPDWORD length)
         *length = 0;
 }
 
-LSTATUS WINAPI RegEnumKeyExW(HKEY hKey, DWORD dwIndex, LPWSTR lpName, LPDWORD lpcchName,
-                             LPDWORD lpReserved, LPWSTR lpClass, LPDWORD lpcchClass,
-                             PFILETIME lpftLastWriteTime)
+LSTATUS WINAPI RegEnumKeyExW(HKEY hKey, DWORD dwIndex, LPWSTR lpName, LPDWORD lpcchName, LPDWORD,
+                             LPWSTR lpClass, LPDWORD lpcchClass, PFILETIME lpftLastWriteTime)
 {
-    (void)lpReserved;
     return_empty_key_class(lpClass, lpcchClass);
     return ClusterRegEnumKey(hKey, dwIndex, lpName, lpcchName, lpftLastWriteTime);
 }
 
 LSTATUS WINAPI RegEnumValueW(HKEY hKey, DWORD dwIndex, LPWSTR lpValueName, LPDWORD lpcchValueName,
-                             LPDWORD lpReserved, LPDWORD lpType, LPBYTE lpData, LPDWORD lpcbData)
+                             LPDWORD, LPDWORD lpType, LPBYTE lpData, LPDWORD lpcbData)
 {
-    (void)lpReserved;
     return (LSTATUS)ClusterRegEnumValue(hKey, dwIndex, lpValueName, lpcchValueName, lpType, lpData,
                                         lpcbData);
 }
 
-LSTATUS WINAPI RegQueryInfoKeyW(HKEY hKey, LPWSTR lpClass, LPDWORD lpcchClass, LPDWORD lpReserved,
+LSTATUS WINAPI RegQueryInfoKeyW(HKEY hKey, LPWSTR lpClass, LPDWORD lpcchClass, LPDWORD,
                                 LPDWORD lpcSubKeys, LPDWORD lpcbMaxSubKeyLen,
                                 LPDWORD lpcbMaxClassLen, LPDWORD lpcValues,
                                 LPDWORD lpcbMaxValueNameLen, LPDWORD lpcbMaxValueLen,
                                 LPDWORD lpcbSecurityDescriptor, PFILETIME lpftLastWriteTime)
 {
-    (void)lpReserved;
     return_empty_key_class(lpClass, lpcchClass);
     return_empty_key_class(NULL, lpcbMaxClassLen);
     return ClusterRegQueryInfoKey(hKey, lpcSubKeys, lpcbMaxSubKeyLen, lpcValues,

@@ -151,13 +151,11 @@ static uint32_t key_create(struct key_call *c)
 }
 
 LONG WINAPI ClusterRegCreateKey(HKEY hKey, LPCWSTR lpszSubKey, DWORD dwOptions, REGSAM samDesired,
-                                LPSECURITY_ATTRIBUTES lpSecurityAttributes, PHKEY phkResult,
-                                LPDWORD lpdwDisposition)
+                                LPSECURITY_ATTRIBUTES, PHKEY phkResult, LPDWORD lpdwDisposition)
 {
     DWORD disposition = REG_OPENED_EXISTING_KEY;
     struct key_call c;
 
-    (void)lpSecurityAttributes;
     if (dwOptions != REG_OPTION_NON_VOLATILE || lpszSubKey == NULL || phkResult == NULL)
         return ERROR_INVALID_PARAMETER;
     uint32_t code = begin_call_and_list_key(&c, hKey, lpszSubKey);

@@ -127,10 +127,9 @@ static uint32_t skip_value(const void *value, LPBYTE *list, DWORD *left)
     return ERROR_SUCCESS;
 }
 
-DWORD WINAPI ResUtilGetDwordProperty(LPDWORD ret, const PCLUSPROP_DWORD value, DWORD old,
-                                     DWORD least, DWORD most, LPBYTE *list, LPDWORD left)
+DWORD WINAPI ResUtilGetDwordProperty(LPDWORD ret, const PCLUSPROP_DWORD value, DWORD, DWORD least,
+                                     DWORD most, LPBYTE *list, LPDWORD left)
 {
-    (void)old;
     if (!value_has_format(value, CLUSPROP_FORMAT_DWORD, sizeof *ret, left) || value->dw < least ||
         value->dw > most)
         return ERROR_INVALID_PARAMETER;
@@ -138,10 +137,9 @@ DWORD WINAPI ResUtilGetDwordProperty(LPDWORD ret, const PCLUSPROP_DWORD value, D
     return skip_value(value, list, left);
 }
 
-DWORD WINAPI ResUtilGetLongProperty(LPLONG ret, const PCLUSPROP_LONG value, LONG old, LONG least,
+DWORD WINAPI ResUtilGetLongProperty(LPLONG ret, const PCLUSPROP_LONG value, LONG, LONG least,
                                     LONG most, LPBYTE *list, LPDWORD left)
 {
-    (void)old;
     if (!value_has_format(value, CLUSPROP_FORMAT_LONG, sizeof *ret, left) || value->l < least ||
         value->l > most)
         return ERROR_INVALID_PARAMETER;
@@ -154,11 +152,9 @@ static uint64_t filetime_to_ticks(FILETIME time)
     return (uint64_t)time.dwHighDateTime << 32 | time.dwLowDateTime;
 }
 
-DWORD WINAPI ResUtilGetFileTimeProperty(LPFILETIME ret, const PCLUSPROP_FILETIME value,
-                                        FILETIME old, FILETIME least, FILETIME most, LPBYTE *list,
-                                        LPDWORD left)
+DWORD WINAPI ResUtilGetFileTimeProperty(LPFILETIME ret, const PCLUSPROP_FILETIME value, FILETIME,
+                                        FILETIME least, FILETIME most, LPBYTE *list, LPDWORD left)
 {
-    (void)old;
     if (!value_has_format(value, CLUSPROP_FORMAT_FILETIME, sizeof *ret, left) ||
         filetime_to_ticks(value->ft) < filetime_to_ticks(least) ||
         filetime_to_ticks(value->ft) > filetime_to_ticks(most))

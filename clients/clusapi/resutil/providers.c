@@ -69,10 +69,9 @@ HRESOURCE WINAPI ResUtilGetResourceDependency(HANDLE self, LPCWSTR type)
     return ResUtilGetResourceDependencyEx(self, type, MAXIMUM_ALLOWED);
 }
 
-HRESOURCE WINAPI ResUtilGetResourceDependencyByNameEx(HCLUSTER cluster, HANDLE self, LPCWSTR type,
+HRESOURCE WINAPI ResUtilGetResourceDependencyByNameEx(HCLUSTER, HANDLE self, LPCWSTR type,
                                                       BOOL recurses, DWORD access)
 {
-    (void)cluster;
     return open_dependency(self, &(struct criteria){.type = type}, recurses, access);
 }
 
@@ -82,11 +81,10 @@ HRESOURCE WINAPI ResUtilGetResourceDependencyByName(HCLUSTER cluster, HANDLE sel
     return ResUtilGetResourceDependencyByNameEx(cluster, self, type, recurses, MAXIMUM_ALLOWED);
 }
 
-HRESOURCE WINAPI ResUtilGetResourceDependencyByClassEx(HCLUSTER cluster, HANDLE self,
+HRESOURCE WINAPI ResUtilGetResourceDependencyByClassEx(HCLUSTER, HANDLE self,
                                                        PCLUS_RESOURCE_CLASS_INFO class,
                                                        BOOL recurses, DWORD access)
 {
-    (void)cluster;
     return open_dependency(self, &(struct criteria){.class = class}, recurses, access);
 }
 

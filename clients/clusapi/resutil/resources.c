@@ -92,9 +92,8 @@ DWORD WINAPI ResUtilGetCoreClusterResources(HCLUSTER hCluster, HRESOURCE *name, 
 }
 
 DWORD WINAPI ResUtilGetCoreClusterResourcesEx(HCLUSTER hCluster, HRESOURCE *name, HRESOURCE *quorum,
-                                              DWORD dwDesiredAccess)
+                                              DWORD)
 {
-    (void)dwDesiredAccess;
     return ResUtilGetCoreClusterResources(hCluster, name, NULL, quorum);
 }
 

@@ -60,7 +60,7 @@ DWORD WINAPI ResUtilVerifyPrivatePropertyList(const PVOID list, DWORD size)
     return size > 0 ? wide_list_open(list, size, &properties) : ERROR_INVALID_DATA;
 }
 
-DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOID reserved,
+DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOID,
                                         BOOL allows_unknown, const PVOID list, DWORD size,
                                         LPBYTE block)
 {
@@ -68,7 +68,6 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
     struct proplist all = {0};
     struct arena a = {0};
 
-    (void)reserved;
     if (table == NULL)
         return ERROR_BAD_ARGUMENTS;
     uint32_t code = size > 0 ? wide_list_open(list, size, &all) : ERROR_INVALID_DATA;

@@ -333,13 +333,12 @@ DWORD WINAPI ResUtilSetPropertyTable(HKEY key, const PRESUTIL_PROPERTY_ITEM tabl
                                      block);
 }
 
-DWORD WINAPI ResUtilSetPropertyParameterBlockEx(HKEY key, const PRESUTIL_PROPERTY_ITEM table,
-                                                PVOID reserved, const LPBYTE from, const PVOID list,
-                                                DWORD size, BOOL forces, LPBYTE to)
+DWORD WINAPI ResUtilSetPropertyParameterBlockEx(HKEY key, const PRESUTIL_PROPERTY_ITEM table, PVOID,
+                                                const LPBYTE from, const PVOID list, DWORD size,
+                                                BOOL forces, LPBYTE to)
 {
     struct update u;
 
-    (void)reserved;
     if (table == NULL || from == NULL)
         return ERROR_BAD_ARGUMENTS;
     uint32_t code = begin_registry_update(&u, key, forces);

@@ -68,9 +68,8 @@ static DWORD WINAPI call_console_handlers(void *control)
     return 0;
 }
 
-static DWORD WINAPI signal_dispatch_thread(void *unused)
+static DWORD WINAPI signal_dispatch_thread(void *)
 {
-    (void)unused;
     while (sem_wait(&signalled) == 0 || errno == EINTR) {
         for (size_t i = 0; i < ARRAYSIZE(controls); i++) {
             if (!atomic_exchange(&controls[i].is_pending, false))

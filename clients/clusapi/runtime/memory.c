@@ -100,9 +100,8 @@ LPVOID WINAPI HeapReAlloc(HANDLE hHeap, DWORD dwFlags, LPVOID lpMem, SIZE_T dwBy
     return resize_heap_block(lpMem, dwBytes, !(dwFlags & HEAP_REALLOC_IN_PLACE_ONLY));
 }
 
-BOOL WINAPI HeapFree(HANDLE hHeap, DWORD dwFlags, LPVOID lpMem)
+BOOL WINAPI HeapFree(HANDLE hHeap, DWORD, LPVOID lpMem)
 {
-    (void)dwFlags;
     if (hHeap != &process_heap)
         return fail(ERROR_INVALID_HANDLE);
     free(lpMem);

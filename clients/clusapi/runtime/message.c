@@ -181,19 +181,17 @@ static DWORD message_format(struct message_builder m, const void *source, DWORD 
     return code == ERROR_SUCCESS ? (DWORD)len : (DWORD)fail(code);
 }
 
-DWORD WINAPI FormatMessageW(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, DWORD dwLanguageId,
+DWORD WINAPI FormatMessageW(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, DWORD,
                             LPWSTR lpBuffer, DWORD nSize, va_list *Arguments)
 {
-    (void)dwLanguageId;
     return message_format(
         (struct message_builder){.w = WIDE, .flags = dwFlags, .arguments = Arguments}, lpSource,
         dwMessageId, lpBuffer, nSize);
 }
 
-DWORD WINAPI FormatMessageA(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, DWORD dwLanguageId,
+DWORD WINAPI FormatMessageA(DWORD dwFlags, LPCVOID lpSource, DWORD dwMessageId, DWORD,
                             LPSTR lpBuffer, DWORD nSize, va_list *Arguments)
 {
-    (void)dwLanguageId;
     return message_format(
         (struct message_builder){.w = NARROW, .flags = dwFlags, .arguments = Arguments}, lpSource,
         dwMessageId, lpBuffer, nSize);

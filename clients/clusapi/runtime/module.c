@@ -37,15 +37,13 @@ HMODULE WINAPI LoadLibraryW(LPCWSTR lpLibFileName)
     return loaded;
 }
 
-HMODULE WINAPI LoadLibraryExA(LPCSTR lpLibFileName, HANDLE hFile, DWORD dwFlags)
+HMODULE WINAPI LoadLibraryExA(LPCSTR lpLibFileName, HANDLE hFile, DWORD)
 {
-    (void)dwFlags;
     return hFile == NULL ? LoadLibraryA(lpLibFileName) : fail_null(ERROR_INVALID_PARAMETER);
 }
 
-HMODULE WINAPI LoadLibraryExW(LPCWSTR lpLibFileName, HANDLE hFile, DWORD dwFlags)
+HMODULE WINAPI LoadLibraryExW(LPCWSTR lpLibFileName, HANDLE hFile, DWORD)
 {
-    (void)dwFlags;
     return hFile == NULL ? LoadLibraryW(lpLibFileName) : fail_null(ERROR_INVALID_PARAMETER);
 }
 

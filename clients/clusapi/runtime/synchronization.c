@@ -23,17 +23,15 @@ static HANDLE event_create(BOOL is_manual, BOOL is_set, const void *name)
     return create_handle_for_waitable(event);
 }
 
-HANDLE WINAPI CreateEventW(LPSECURITY_ATTRIBUTES lpEventAttributes, BOOL bManualReset,
-                           BOOL bInitialState, LPCWSTR lpName)
+HANDLE WINAPI CreateEventW(LPSECURITY_ATTRIBUTES, BOOL bManualReset, BOOL bInitialState,
+                           LPCWSTR lpName)
 {
-    (void)lpEventAttributes;
     return event_create(bManualReset, bInitialState, lpName);
 }
 
-HANDLE WINAPI CreateEventA(LPSECURITY_ATTRIBUTES lpEventAttributes, BOOL bManualReset,
-                           BOOL bInitialState, LPCSTR lpName)
+HANDLE WINAPI CreateEventA(LPSECURITY_ATTRIBUTES, BOOL bManualReset, BOOL bInitialState,
+                           LPCSTR lpName)
 {
-    (void)lpEventAttributes;
     return event_create(bManualReset, bInitialState, lpName);
 }
 
@@ -74,17 +72,13 @@ static HANDLE mutex_create(BOOL is_owned, const void *name)
     return create_handle_for_waitable(mutex);
 }
 
-HANDLE WINAPI CreateMutexW(LPSECURITY_ATTRIBUTES lpMutexAttributes, BOOL bInitialOwner,
-                           LPCWSTR lpName)
+HANDLE WINAPI CreateMutexW(LPSECURITY_ATTRIBUTES, BOOL bInitialOwner, LPCWSTR lpName)
 {
-    (void)lpMutexAttributes;
     return mutex_create(bInitialOwner, lpName);
 }
 
-HANDLE WINAPI CreateMutexA(LPSECURITY_ATTRIBUTES lpMutexAttributes, BOOL bInitialOwner,
-                           LPCSTR lpName)
+HANDLE WINAPI CreateMutexA(LPSECURITY_ATTRIBUTES, BOOL bInitialOwner, LPCSTR lpName)
 {
-    (void)lpMutexAttributes;
     return mutex_create(bInitialOwner, lpName);
 }
 
@@ -114,17 +108,15 @@ static HANDLE semaphore_create(LONG count, LONG count_max, const void *name)
     return create_handle_for_waitable(semaphore);
 }
 
-HANDLE WINAPI CreateSemaphoreW(LPSECURITY_ATTRIBUTES lpSemaphoreAttributes, LONG lInitialCount,
-                               LONG lMaximumCount, LPCWSTR lpName)
+HANDLE WINAPI CreateSemaphoreW(LPSECURITY_ATTRIBUTES, LONG lInitialCount, LONG lMaximumCount,
+                               LPCWSTR lpName)
 {
-    (void)lpSemaphoreAttributes;
     return semaphore_create(lInitialCount, lMaximumCount, lpName);
 }
 
-HANDLE WINAPI CreateSemaphoreA(LPSECURITY_ATTRIBUTES lpSemaphoreAttributes, LONG lInitialCount,
-                               LONG lMaximumCount, LPCSTR lpName)
+HANDLE WINAPI CreateSemaphoreA(LPSECURITY_ATTRIBUTES, LONG lInitialCount, LONG lMaximumCount,
+                               LPCSTR lpName)
 {
-    (void)lpSemaphoreAttributes;
     return semaphore_create(lInitialCount, lMaximumCount, lpName);
 }
 
@@ -165,10 +157,8 @@ void WINAPI InitializeCriticalSection(LPCRITICAL_SECTION lpCriticalSection)
     pthread_mutexattr_destroy(&attributes);
 }
 
-BOOL WINAPI InitializeCriticalSectionAndSpinCount(LPCRITICAL_SECTION lpCriticalSection,
-                                                  DWORD dwSpinCount)
+BOOL WINAPI InitializeCriticalSectionAndSpinCount(LPCRITICAL_SECTION lpCriticalSection, DWORD)
 {
-    (void)dwSpinCount;
     InitializeCriticalSection(lpCriticalSection);
     return TRUE;
 }

@@ -78,11 +78,10 @@ static bool thread_start(struct thread *t, size_t stack_size)
     return rc == 0;
 }
 
-HANDLE WINAPI CreateThread(LPSECURITY_ATTRIBUTES lpThreadAttributes, SIZE_T dwStackSize,
+HANDLE WINAPI CreateThread(LPSECURITY_ATTRIBUTES, SIZE_T dwStackSize,
                            LPTHREAD_START_ROUTINE lpStartAddress, LPVOID lpParameter,
                            DWORD dwCreationFlags, LPDWORD lpThreadId)
 {
-    (void)lpThreadAttributes;
     if (lpStartAddress == NULL)
         return fail_null(ERROR_INVALID_PARAMETER);
     struct thread *t = handled_retain(waitable_new(WAITABLE_THREAD, sizeof *t));

@@ -54,9 +54,8 @@ void *waitable_get(HANDLE handle, enum waitable_type type)
     return fail_null(ERROR_INVALID_HANDLE);
 }
 
-static void on_thread_exit(void *owner)
+static void on_thread_exit(void *)
 {
-    (void)owner;
     abandon_thread_mutexes();
 }
 

@@ -60,7 +60,7 @@ struct query_reading {
     struct http_pair *pairs;
 };
 
-static enum MHD_Result on_query_parameter(void *user, enum MHD_ValueKind kind, const char *name,
+static enum MHD_Result on_query_parameter(void *user, enum MHD_ValueKind, const char *name,
                                           const char *value)
 {
     struct query_reading *q = user;
@@ -69,7 +69,6 @@ static enum MHD_Result on_query_parameter(void *user, enum MHD_ValueKind kind, c
         value == NULL ? "" : http_percent_decode(q->x->arena, value, strlen(value)),
     };
 
-    (void)kind;
     if (pair.name == NULL || pair.value == NULL) {
         http_problem(q->x, 400, ERROR_INVALID_PARAMETER, "the query has a malformed %% escape");
         return MHD_NO;

@@ -104,10 +104,8 @@ static int dummy_certificate_callback(void)
 }
 
 /* Keep percent escapes: in a decoded path, a slash within a name looks like a separator. */
-static size_t keep_url_escapes(void *user, struct MHD_Connection *c, char *text)
+static size_t keep_url_escapes(void *, struct MHD_Connection *, char *text)
 {
-    (void)user;
-    (void)c;
     return strlen(text);
 }
 
@@ -267,13 +265,12 @@ static enum MHD_Result send_response(struct request *r)
 
 /* libmicrohttpd calls this after the request headers, for each body chunk, and at the end. */
 static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const char *path,
-                                  const char *method, const char *version, const char *data,
-                                  size_t *len, void **context)
+                                  const char *method, const char *, const char *data, size_t *len,
+                                  void **context)
 {
     const struct http_daemon *http_daemon = user;
     struct request *r = *context;
 
-    (void)version;
     tls_input_bytes = 0;
     if (r == NULL) {
         *context = r = request_new(http_daemon, c, path, method);
@@ -297,14 +294,11 @@ static enum MHD_Result on_request(void *user, struct MHD_Connection *c, const ch
     return result;
 }
 
-static void on_request_completed(void *user, struct MHD_Connection *c, void **context,
-                                 enum MHD_RequestTerminationCode code)
+static void on_request_completed(void *, struct MHD_Connection *, void **context,
+                                 enum MHD_RequestTerminationCode)
 {
     struct request *r = *context;
 
-    (void)user;
-    (void)c;
-    (void)code;
     if (r == NULL)
         return;
     request_release(r);

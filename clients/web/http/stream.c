@@ -36,12 +36,11 @@ static bool login_session_has_ended(struct stream *s)
     return !s->session.holds(s->web, &s->session.id);
 }
 
-static ssize_t stream_read(void *user, uint64_t position, char *buffer, size_t size)
+static ssize_t stream_read(void *user, uint64_t, char *buffer, size_t size)
 {
     struct stream *s = user;
     uint64_t keepalive_ms = clock_boot_ms() + SILENCE_MS;
 
-    (void)position;
     while (s->unsent.len == 0) {
         if (s->over || clock_boot_ms() > s->end_ms || connection_slot_is_closed(s->slot) ||
             login_session_has_ended(s))

@@ -40,14 +40,13 @@ static const struct value *on_roll_call(struct roll *roll, struct call *call, st
     return answer;
 }
 
-static void on_roll_print(struct roll *roll, const char *event, const struct roll_blocker *blocker,
+static void on_roll_print(struct roll *roll, const char *event, const struct roll_blocker *,
                           const char *text)
 {
     struct roll_request *q = roll->data;
     const char *node = roll->record.node.name;
     bool warns = strcmp(event, "paused") == 0 || strcmp(event, "cluster-stopped") == 0;
 
-    (void)blocker;
     q->text = arena_strdup(roll->arena, text);
     tree_append(
         roll->arena, warns ? &q->warnings : &q->lines,

@@ -73,11 +73,10 @@ static bool relay_call_or_send_error(struct routine *routine, struct call *call,
 
 /* Send a routine's error as an HTTP response. Ignore `advice`, which names command-line options. */
 static void send_error(struct routine *routine, const char *about, uint32_t code, const char *text,
-                       const char *advice)
+                       const char *)
 {
     struct exchange *x = ((struct run *)routine->data)->rest->x;
 
-    (void)advice;
     if (x->status == 0)
         http_problem(x, code == ERROR_CANCELLED ? 503 : 409, code, "%s%s%s",
                      about != NULL ? about : "", about != NULL ? ": " : "", text);

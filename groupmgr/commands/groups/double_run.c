@@ -248,15 +248,13 @@ static void check_starts_for_double_run(struct inquiry *q, const struct group_re
     free(claims);
 }
 
-static bool select_every_resource(const struct cluster *c, const struct resource_record *r)
+static bool select_every_resource(const struct cluster *, const struct resource_record *)
 {
-    (void)c, (void)r;
     return true;
 }
 
-static bool select_if_desired_online(const struct cluster *c, const struct resource_record *r)
+static bool select_if_desired_online(const struct cluster *, const struct resource_record *r)
 {
-    (void)c;
     return resource_should_run_somewhere(r);
 }
 

@@ -320,11 +320,10 @@ static void report_apply(struct cluster *c, const struct node_record *from,
         report_count(c, r, report);
 }
 
-uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t apply_report(struct cluster *c, const struct command *cmd, struct reply *)
 {
     const struct node_record *n = find_node(c, cmd->report.node);
 
-    (void)reply;
     if (n == NULL || n->node.state == NODE_DOWN || n->node.incarnation != cmd->report.incarnation)
         return 0;
     for (unsigned i = 0; i < cmd->report.reports.count; i++)

@@ -248,9 +248,8 @@ uint64_t node_last_renewal(const struct node *n)
     return n->heard_seq > n->renewed_seq ? n->heard_seq : n->renewed_seq;
 }
 
-uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply *reply)
+uint32_t apply_pulse(struct cluster *c, const struct command *cmd, struct reply *)
 {
-    (void)reply;
     for (unsigned i = 0; c->level >= REST_LEVEL && i < cmd->pulse.heard.count; i++)
         note_heard(c, &cmd->pulse.heard.items[i]);
     for (unsigned i = 0; i < cmd->pulse.renewals.count; i++) {

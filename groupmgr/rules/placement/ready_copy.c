@@ -89,17 +89,15 @@ static bool any_needed_clone_matches(const struct group_record *g, uint32_t node
     return false;
 }
 
-static bool instance_is_not_serving(const struct resource *copy, const struct group_record *g)
+static bool instance_is_not_serving(const struct resource *copy, const struct group_record *)
 {
-    (void)g;
     return !resource_stays_online(resource_record(copy));
 }
 
 /* Return whether the clone instance failed because its node's lease expired. Quorum may have been
  * lost, and then the other instances have stopped too, even if they still show as Online. */
-static bool instance_has_lost_lease(const struct resource *copy, const struct group_record *g)
+static bool instance_has_lost_lease(const struct resource *copy, const struct group_record *)
 {
-    (void)g;
     return copy->state == RESOURCE_FAILED && copy->status_code == ERROR_CLUSTER_NODE_DOWN;
 }
 

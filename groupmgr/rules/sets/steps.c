@@ -245,10 +245,9 @@ static bool instance_is_ready_for_action(const struct copy_roster *all,
 
 /* Return whether the `post` notification for `action` of the clone instance `one` can be sent. If a
  * primary's node was lost, wait until the primary's time to stop (TerminateBudget) has passed. */
-static bool post_notification_is_due(const struct copy_roster *all, const struct copy_entry *one,
+static bool post_notification_is_due(const struct copy_roster *, const struct copy_entry *one,
                                      enum step_list action)
 {
-    (void)all;
     if (!role_has(one->copy, ROLE_POST_DUE(action)))
         return false;
     return !role_has(one->copy, ROLE_POST_DUE(STEP_DEMOTE)) || one->promotion == NULL ||

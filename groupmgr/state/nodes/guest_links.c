@@ -119,10 +119,9 @@ bool group_guest_links_work_on(const struct group *g, const struct node *n)
     return all_links_pass(g, n, link_works);
 }
 
-static bool link_is_reported(const struct group *g, const struct node *n,
+static bool link_is_reported(const struct group *, const struct node *n,
                              const struct guest_link *link)
 {
-    (void)g;
     return link_value(n, link)[0] != '\0';
 }
 

@@ -129,15 +129,13 @@ static bool probe_is_valid(const char *text, const char *(*validate)(const char 
     return is_valid;
 }
 
-static bool tcp_probe_is_valid(const char *text, size_t len)
+static bool tcp_probe_is_valid(const char *text, size_t)
 {
-    (void)len;
     return probe_is_valid(text, validate_tcp_probe);
 }
 
-static bool http_probe_is_valid(const char *text, size_t len)
+static bool http_probe_is_valid(const char *text, size_t)
 {
-    (void)len;
     return probe_is_valid(text, validate_http_probe);
 }
 

@@ -8,12 +8,11 @@
 
 enum { SYNC_MS = 10000 };
 
-static void answer_define(struct guest_call *call, const struct resource *r)
+static void answer_define(struct guest_call *call, const struct resource *)
 {
     struct message result;
     struct sink *s = message_begin_map(&result);
 
-    (void)r;
     sink_kv_uint(s, "version", guest_call_new_version(call));
     sink_kv_uint(s, "index", call->reply.index);
     guest_call_write_warnings(call, s);

@@ -44,11 +44,10 @@ void serve_guest_local(const struct request *r)
     guest_call_begin(r, &(struct guest_call_plan){.first = answer_local, .may_be_stale = stale});
 }
 
-static void submit_claim(struct guest_call *call, const struct resource *r)
+static void submit_claim(struct guest_call *call, const struct resource *)
 {
     struct command *cmd = &call->cmd;
 
-    (void)r;
     cmd->guest.node = call->api->config.self;
     cmd->guest.force = value_is_true(call->params, "force");
     cmd->guest.gives_up = value_is_true(call->params, "give_up");
@@ -66,20 +65,18 @@ void serve_guest_claim(const struct request *r)
                                                   answer_local});
 }
 
-static void answer_hand_in(struct guest_call *call, const struct resource *r)
+static void answer_hand_in(struct guest_call *call, const struct resource *)
 {
     struct message result;
 
-    (void)r;
     sink_kv_uint(message_begin_map(&result), "version", guest_call_new_version(call));
     guest_call_answer(call, &result);
 }
 
-static void submit_hand_in(struct guest_call *call, const struct resource *r)
+static void submit_hand_in(struct guest_call *call, const struct resource *)
 {
     struct command *cmd = &call->cmd;
 
-    (void)r;
     cmd->guest.node = call->api->config.self;
     cmd->guest.base = value_number(call->params, "base");
     cmd->guest.xml = value_text(call->params, "xml");

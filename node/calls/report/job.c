@@ -132,11 +132,10 @@ static void on_report_job_expired(uv_timer_t *timer)
 }
 
 /* Ignore the collector's exit status: the output itself shows whether it is complete. */
-static void on_collector_exited(int end, void *data)
+static void on_collector_exited(int, void *data)
 {
     struct report_job *j = data;
 
-    (void)end;
     j->collector = NULL;
     bytes_release(&j->input);
     if (j->is_abandoned)

@@ -49,13 +49,7 @@ static void gather_secrets_from_variable(const char *name, const char *value, vo
     redactor_add_pattern_matches(&c->redactor, value);
 }
 
-static void ignore_parse_problem(unsigned line, const char *text, bool is_error, void *data)
-{
-    (void)line;
-    (void)text;
-    (void)is_error;
-    (void)data;
-}
+static void ignore_parse_problem(unsigned, const char *, bool, void *) {}
 
 /* Do not mask plain words such as `resource` or `--no-daemon`: Holdfast's logs use them too. */
 static void gather_secret_from_argument(struct collector *c, const char *at, size_t len)

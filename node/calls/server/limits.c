@@ -99,11 +99,10 @@ void limits_update_priority(struct connection *c)
     c->is_over_limit = !rpc_set_connection_class(c->rpc, c->rank, get_client_quota_name(c).text);
 }
 
-static void recheck_connection_priority(struct rpc_conn *conn, void *data)
+static void recheck_connection_priority(struct rpc_conn *conn, void *)
 {
     struct connection *c = rpc_conn_user(conn);
 
-    (void)data;
     if (c == NULL)
         return;
     if (c->caller.author.kind == AUTHOR_CLUSTER)

@@ -118,10 +118,8 @@ static void connection_end(struct connection *c)
     free(c);
 }
 
-static void on_closed(struct rpc_conn *conn, uint32_t code, void *data)
+static void on_closed(struct rpc_conn *conn, uint32_t, void *)
 {
-    (void)code;
-    (void)data;
     if (rpc_conn_user(conn) != NULL)
         connection_end(rpc_conn_user(conn));
 }

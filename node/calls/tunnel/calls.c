@@ -184,9 +184,8 @@ void serve_peer_tunnel(const struct request *r)
     arena_release(&a);
 }
 
-static void on_exit_opened(const char *failure, void *data)
+static void on_exit_opened(const char *failure, void *)
 {
-    (void)data;
     if (failure != NULL)
         log_warn("tunnel", "cannot open a tunnel for a live migration to this node: %s", failure);
 }

@@ -13,11 +13,10 @@ struct starting {
     void *data;
 };
 
-static void on_tunnel_output(bool is_error, const char *text, size_t len, void *data)
+static void on_tunnel_output(bool, const char *text, size_t len, void *data)
 {
     struct starting *s = data;
 
-    (void)is_error;
     for (size_t i = 0; i < len && s->output_len < sizeof s->output - 1; i++)
         s->output[s->output_len++] = (char)(text[i] >= ' ' && text[i] < 0x7f ? text[i] : '?');
 }

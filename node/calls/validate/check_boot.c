@@ -67,11 +67,10 @@ static void *start_reboot_readiness_check(struct inspection *in)
     return b;
 }
 
-static bool poll_reboot_readiness_check(void *state, uint64_t elapsed_ms)
+static bool poll_reboot_readiness_check(void *state, uint64_t)
 {
     const struct boot *b = state;
 
-    (void)elapsed_ms;
     return b->file.process == NULL && b->unit.process == NULL;
 }
 

@@ -52,8 +52,8 @@ struct fencing_check {
     const struct obstacle *obstacle;
 };
 
-static void on_device_status(unsigned level, const struct fence_item *item,
-                             enum fence_outcome outcome, const char *text, void *data)
+static void on_device_status(unsigned, const struct fence_item *item, enum fence_outcome outcome,
+                             const char *text, void *data)
 {
     struct target *t = data;
     struct inspection *in = t->in;
@@ -69,7 +69,6 @@ static void on_device_status(unsigned level, const struct fence_item *item,
                             "run `holdfast fence test %s` on %s.",
                             shell_operand(t->node).text, in->node)};
 
-    (void)level;
     if (t->repeats > 0) {
         t->repeats--;
         return;
@@ -91,12 +90,10 @@ static void on_device_status(unsigned level, const struct fence_item *item,
     }
 }
 
-static void on_node_fence_devices_tested(bool ok, const char *message, void *data)
+static void on_node_fence_devices_tested(bool, const char *, void *data)
 {
     struct target *t = data;
 
-    (void)ok;
-    (void)message;
     t->work = NULL;
     t->is_done = true;
 }

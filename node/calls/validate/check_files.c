@@ -62,11 +62,10 @@ static bool is_reported_already(const struct inspection *in, const struct file_f
         found, check_results_find_text(&in->lacks, in->config->self, found->resource));
 }
 
-static bool files_check_poll(void *state, uint64_t elapsed_ms)
+static bool files_check_poll(void *state, uint64_t)
 {
     struct files_check *k = state;
 
-    (void)elapsed_ms;
     while (k->next < k->count && comparer_refreshed_findings(k->comparer, k->ids[k->next]) != NULL)
         k->next++;
     return k->next == k->count && !inspection_runs_check(k->in, &check_resources);

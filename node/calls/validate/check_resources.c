@@ -202,13 +202,12 @@ static const struct resource *free_slot_and_get_resource(struct slot *slot)
                            : cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 }
 
-static void on_resource_recheck_done(const char *lack, const struct disk_report *disk, void *data)
+static void on_resource_recheck_done(const char *lack, const struct disk_report *, void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
     const struct resource *r = free_slot_and_get_resource(slot);
 
-    (void)disk;
     if (r != NULL && (lack == NULL || lack[0] != '\0'))
         add_cannot_start_finding(
             in, r, lack != NULL ? arena_printf(in->a, STANDBY_UNSURE "%s", lack) : NO_ANSWER);

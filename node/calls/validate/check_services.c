@@ -31,14 +31,13 @@ static void record_probe_result(struct inspection *in, uint64_t id, const char *
     check_results_add(&in->probes, in->config->self, id, answer);
 }
 
-static void on_service_probed(const char *answer, const struct disk_report *disk, void *data)
+static void on_service_probed(const char *answer, const struct disk_report *, void *data)
 {
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
     const struct resource *r = cluster_resource(inspection_get_cluster_state(in), slot->id);
     const char *lack = r != NULL ? find_missing_type_or_setting(&slot->of->config, r, in->a) : NULL;
 
-    (void)disk;
     slot->check = NULL;
     if (lack != NULL && answer != NULL &&
         (strcmp(answer, "running ") == 0 || strcmp(answer, "promoted ") == 0))
@@ -122,13 +121,12 @@ static void *services_check_start(struct inspection *in)
 }
 
 /* Start at most one probe process per call, so that the event loop is not blocked. */
-static bool services_check_poll(void *state, uint64_t elapsed_ms)
+static bool services_check_poll(void *state, uint64_t)
 {
     struct services_check *k = state;
     struct slot *idle = NULL;
     bool is_done = k->next == k->count;
 
-    (void)elapsed_ms;
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
         is_done &= slot->check == NULL;
         idle = slot->check == NULL ? slot : idle;

@@ -34,12 +34,11 @@ static void *start(struct inspection *in)
     return c;
 }
 
-static bool poll_result(void *state, uint64_t elapsed_ms)
+static bool poll_result(void *state, uint64_t)
 {
     const struct store_check *c = state;
     const struct pair p = get_pair(c->in);
 
-    (void)elapsed_ms;
     return !uses_store(&p) || p.status.checked_ms >= c->asked_ms;
 }
 

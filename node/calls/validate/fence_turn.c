@@ -67,12 +67,11 @@ static void record_device_lock_grant(struct fence_turn *t, bool is_granted)
     t->held_until_ms = is_granted ? t->asked_ms + HELD_MS : 0;
 }
 
-static void on_device_lock_reply(uint32_t code, const char *message, const struct value *result,
+static void on_device_lock_reply(uint32_t code, const char *, const struct value *result,
                                  void *data)
 {
     struct fence_turn *t = data;
 
-    (void)message;
     t->is_asking = false;
     if (code == 0)
         record_device_lock_grant(t, value_is_true(result, "granted"));

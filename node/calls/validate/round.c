@@ -103,12 +103,11 @@ static void merge_node_validation_result(struct validation *all, struct node_res
     }
 }
 
-static void on_node_validation_reply(uint32_t code, const char *message, const struct value *result,
+static void on_node_validation_reply(uint32_t code, const char *, const struct value *result,
                                      void *data)
 {
     struct question *q = data;
 
-    (void)message;
     q->stage = CLOSED;
     if (code == 0 && q->topic == TOPIC_CLOCK) {
         q->node->clock = clock_offset_read(result, q->asked_ms);

@@ -95,13 +95,12 @@ static uint64_t use_answer(struct comparer *k, struct compared *e, uint32_t node
     return ROUTINE_MS;
 }
 
-static void on_answer(uint32_t code, const char *message, const struct value *result, void *data)
+static void on_answer(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct fetch *f = data;
     struct comparer *k = f->comparer;
     uint64_t now_ms = uv_now(k->config->loop);
 
-    (void)message;
     for (unsigned i = 0; i < f->count && !k->closing; i++) {
         struct compared *e = comparer_find(k, f->items[i].id);
 

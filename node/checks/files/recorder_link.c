@@ -60,11 +60,10 @@ static void close_sources(uv_work_t *work)
     record_sources_close(&s->sources);
 }
 
-static void free_session(uv_work_t *work, int status)
+static void free_session(uv_work_t *work, int)
 {
     struct session *s = work->data;
 
-    (void)status;
     bytes_release(&s->unsent);
     bytes_release(&s->line);
     free(s);

@@ -34,11 +34,10 @@ const struct config_timing *config_profile(const char *name)
 
 typedef void (*value_setter)(struct loading *l, const char *value, void *field);
 
-static void set_text(struct loading *l, const char *value, void *field)
+static void set_text(struct loading *, const char *value, void *field)
 {
     char **at = field;
 
-    (void)l;
     free(*at);
     *at = xstrdup(value);
 }
@@ -96,9 +95,8 @@ static void set_socket(struct loading *l, const char *value, void *field)
         set_path(l, value, field);
 }
 
-static void set_listen(struct loading *l, const char *value, void *field)
+static void set_listen(struct loading *l, const char *value, void *)
 {
-    (void)field;
     if (address_parse(value, 0, &l->config->listen) != 0 || l->config->listen.is_unix)
         config_complain(l, l->line, "\"%s\" is not HOST:PORT", value);
     else
@@ -261,13 +259,12 @@ void config_add_peer(struct loading *l, unsigned line, char *text)
         .witness = witness};
 }
 
-static void set_peers(struct loading *l, const char *value, void *field)
+static void set_peers(struct loading *l, const char *value, void *)
 {
     char *copy = xstrdup(value);
     char *rest = copy;
     char *word;
 
-    (void)field;
     while ((word = strsep(&rest, " \t,")) != NULL)
         if (word[0] != '\0')
             config_add_peer(l, l->line, word);

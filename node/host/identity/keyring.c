@@ -49,14 +49,13 @@ static void write_key_files_in_thread(uv_work_t *work)
     w->code = key_store_write(&w->keyring->store, &w->record, &w->why);
 }
 
-static void on_key_files_written(uv_work_t *work, int status)
+static void on_key_files_written(uv_work_t *work, int)
 {
     struct writing *w = (struct writing *)work;
     struct keyring *k = w->keyring;
     /* A new key is in effect once keys/list names it, even if copying it to key.pem has failed. */
     bool named = key_id_equal(&k->store.named, tls_key_id(w->record.own));
 
-    (void)status;
     k->writing = false;
     record_write_result(k, w->code, w->why);
     if (w->rekeys)

@@ -187,12 +187,11 @@ static uint32_t check_and_endorse_new_key(const struct keyring *k, struct rekey 
     return ERROR_BUSY;
 }
 
-static void on_new_key_ready(uv_work_t *work, int status)
+static void on_new_key_ready(uv_work_t *work, int)
 {
     struct rekey *r = (struct rekey *)work;
     struct keyring *k = r->keyring;
 
-    (void)status;
     bytes_append(&r->vouchers, k->now.vouchers.data, k->now.vouchers.len);
     if (r->code == 0 && !key_id_equal(tls_key_id(r->key), tls_key_id(k->now.own)))
         r->code = check_and_endorse_new_key(k, r);

@@ -43,12 +43,10 @@ static void count_term_confirmation(struct term_poll *poll, bool agrees)
         consensus_barrier(relay->consensus, barrier);
 }
 
-static void on_term_answer(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+static void on_term_answer(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct term_poll *poll = data;
 
-    (void)message;
     count_term_confirmation(poll, code == 0 && value_number(result, "present_term") == poll->term &&
                                       value_number(result, "leader") == poll->relay->self);
 }

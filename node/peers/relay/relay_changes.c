@@ -227,13 +227,12 @@ static void hear_time(struct relay *relay, const struct value *result)
         relay->told_now_ms = now_ms;
 }
 
-static void forward_done(uint32_t code, const char *message, const struct value *result, void *data)
+static void forward_done(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct forward *f = data;
     struct change *ch = f->change;
     struct reply reply;
 
-    (void)message;
     free(f);
     if (ch == NULL)
         return;

@@ -139,15 +139,13 @@ struct asked_barrier {
     unsigned number;
 };
 
-static void leader_barrier_done(uint32_t code, const char *message, const struct value *result,
-                                void *data)
+static void leader_barrier_done(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct asked_barrier *b = data;
     struct relay *relay = b->relay;
     bool recalled = b->number != relay->barrier_number;
     uint64_t position;
 
-    (void)message;
     free(b);
     if (recalled)
         return;
@@ -232,11 +230,10 @@ void relay_read_quietly(struct relay *relay, unsigned timeout_ms, read_done done
     read_begin(relay, timeout_ms, (struct read){.is_quiet = true, .done = done, .data = data});
 }
 
-static void on_woken(uint32_t code, void *data)
+static void on_woken(uint32_t, void *data)
 {
     struct relay *relay = data;
 
-    (void)code;
     relay->waking = false;
 }
 

@@ -84,12 +84,10 @@ struct fence {
 
 /* --------------------------------------------------------------- proposing */
 
-static void on_proposed(uint32_t code, const struct reply *reply, void *data)
+static void on_proposed(uint32_t, const struct reply *, void *data)
 {
     struct job *j = data;
 
-    (void)code;
-    (void)reply;
     j->proposing = false;
     if (!j->fence->closing)
         fence_look(j->fence);
@@ -562,14 +560,12 @@ static void on_told(unsigned level, const struct fence_item *item, enum fence_ou
     t->row_count++;
 }
 
-static void on_tested(bool ok, const char *words, void *data)
+static void on_tested(bool, const char *, void *data)
 {
     struct test *t = data;
     struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
-    (void)ok;
-    (void)words;
     msgpack_sink_init(&m, &result);
     sink_array(&m.sink, t->row_count);
     bytes_append(&result, t->rows.data, t->rows.len);

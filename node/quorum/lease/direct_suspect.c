@@ -23,9 +23,8 @@ struct suspicion_proposal {
     struct member *member;
 };
 
-static void on_node_suspect_proposal_done(struct proposal *proposal, uint32_t code)
+static void on_node_suspect_proposal_done(struct proposal *proposal, uint32_t)
 {
-    (void)code;
     ((struct suspicion_proposal *)proposal)->member->suspect_proposed = false;
     free(proposal);
 }

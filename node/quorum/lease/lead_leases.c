@@ -11,12 +11,10 @@
 
 enum { RECHECK_MS = 5 }; /* While only answers of other voters are missing. */
 
-static void down_done(uint32_t code, const struct reply *reply, void *data)
+static void down_done(uint32_t, const struct reply *, void *data)
 {
     struct pulse *p = data;
 
-    (void)code;
-    (void)reply;
     for (unsigned i = 0; i <= NODES_MAX; i++)
         p->members[i].down_proposed = false;
 }
@@ -178,12 +176,10 @@ void lead_check_leases_soon(struct pulse *p)
         uv_timer_start(&p->death, on_death, 0, 0);
 }
 
-static void ended_done(uint32_t code, const struct reply *reply, void *data)
+static void ended_done(uint32_t, const struct reply *, void *data)
 {
     struct pulse *p = data;
 
-    (void)code;
-    (void)reply;
     for (unsigned i = 0; i <= NODES_MAX; i++)
         p->members[i].ended_proposed = false;
 }

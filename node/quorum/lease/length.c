@@ -188,11 +188,10 @@ const char *get_client_address_to_publish(const struct pulse *p)
                                                              : NULL;
 }
 
-static void on_lease_length_reported(uint32_t code, const struct reply *reply, void *data)
+static void on_lease_length_reported(uint32_t, const struct reply *reply, void *data)
 {
     struct pulse *p = data;
 
-    (void)code;
     (void)reply; /* If the command failed, the lease length is proposed again later. */
     p->life_under_way = false;
 }

@@ -286,12 +286,10 @@ static void log_detained(struct members *m, const struct voter_change *none)
     m->detained = none->id;
 }
 
-static void removed_done(uint32_t code, const struct reply *reply, void *data)
+static void removed_done(uint32_t, const struct reply *, void *data)
 {
     struct members *m = data;
 
-    (void)code;
-    (void)reply;
     m->removed_under_way = false;
 }
 
@@ -338,10 +336,9 @@ static enum voters_mode mode_of(const struct members *m, uint64_t now)
     return now - m->led_since_ms < m->config->timing.lease_ms ? VOTERS_HEARSAY : VOTERS_AUTOMATIC;
 }
 
-static void barrier_done(uint32_t code, void *data)
+static void barrier_done(uint32_t code, void *)
 {
     (void)code; /* The answers to the barrier's entry count, and members_on_follow() gets them. */
-    (void)data;
 }
 
 /* Ask which servers are there now: each one acknowledges the new entry that a read causes. */

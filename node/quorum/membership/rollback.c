@@ -42,13 +42,7 @@ void exclude_rolled_back_node(struct rollback *m, const char *message)
     m->config.forgotten(message, m->config.data);
 }
 
-static void ignore_reply(uint32_t code, const char *message, const struct value *result, void *data)
-{
-    (void)code;
-    (void)message;
-    (void)result;
-    (void)data;
-}
+static void ignore_reply(uint32_t, const char *, const struct value *, void *) {}
 
 void exclude_and_notify_peers(struct rollback *m, const char *message)
 {
@@ -225,13 +219,12 @@ static bool handle_data_dir_check_reply(struct rollback_peer *o, uint32_t code,
     return true;
 }
 
-static void on_data_dir_check_reply(uint32_t code, const char *message, const struct value *result,
+static void on_data_dir_check_reply(uint32_t code, const char *, const struct value *result,
                                     void *data)
 {
     struct rollback_peer *o = data;
     struct rollback *m = o->rollback;
 
-    (void)message;
     o->ask_pending = false;
     /* Ignore a reply that comes after the data directory rollback check has passed: the peer may
      * have compared the old request with this node's newer data, and refused it wrongly. */
@@ -243,13 +236,10 @@ static void on_data_dir_check_reply(uint32_t code, const char *message, const st
     advance_data_dir_check(m);
 }
 
-static void on_liveness_ping_reply(uint32_t code, const char *message, const struct value *result,
-                                   void *data)
+static void on_liveness_ping_reply(uint32_t code, const char *, const struct value *, void *data)
 {
     struct rollback_peer *o = data;
 
-    (void)message;
-    (void)result;
     o->who_pending = false;
     o->is_silent = code == ERROR_TIMEOUT;
 }
@@ -287,12 +277,11 @@ static void ask_peer_if_data_dir_is_current(struct rollback_peer *o, struct rpc_
     message_call(conn, "peer.mark", &params, CALL_MS, on_data_dir_check_reply, o);
 }
 
-static void on_peer_stored_start_count(uint32_t code, const char *message,
-                                       const struct value *result, void *data)
+static void on_peer_stored_start_count(uint32_t code, const char *, const struct value *result,
+                                       void *data)
 {
     struct rollback_peer *o = data;
 
-    (void)message;
     o->keep_pending = false;
     if (o->rollback->closing)
         return;
@@ -333,11 +322,10 @@ static void fsync_own_start_count(uv_work_t *work)
     m->write_code = generation_store_sync(m->config.store);
 }
 
-static void on_own_start_count_durable(uv_work_t *work, int status)
+static void on_own_start_count_durable(uv_work_t *work, int)
 {
     struct rollback *m = work->data;
 
-    (void)status;
     if (m->closing || m->phase != PHASE_WRITING) /* The daemon is closing, or was refused. */
         return;
     if (m->write_code != 0)

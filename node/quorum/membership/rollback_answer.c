@@ -148,14 +148,13 @@ static void finish_peer_data_dir_check(struct question *q)
 /* Handle the reply of a process that is already connected under a starting node's id. If it is
  * another process, the starting node is a duplicate. Report that instead of any other fault of its
  * data directory: the advice for those is to replace the node, which would be wrong here. */
-static void on_duplicate_process_reply(uint32_t code, const char *message,
-                                       const struct value *result, void *data)
+static void on_duplicate_process_reply(uint32_t code, const char *, const struct value *result,
+                                       void *data)
 {
     struct question *q = data;
     struct rollback *m = q->rollback;
     uint64_t process = 0;
 
-    (void)message;
     /* An older version answers "unknown method", which also proves that it is alive. */
     bool is_alive = code == ERROR_INVALID_FUNCTION ||
                     (code == 0 && value_get_uint(result, "process", &process));
@@ -207,12 +206,11 @@ static void fsync_peer_start_count(uv_work_t *work)
     q->code = generation_store_sync(q->rollback->config.store);
 }
 
-static void on_peer_start_count_durable(uv_work_t *work, int status)
+static void on_peer_start_count_durable(uv_work_t *work, int)
 {
     struct question *q = work->data;
     struct generation_record known;
 
-    (void)status;
     if (q->code == 0)
         reply_to_data_dir_check(
             q, generation_store_get(q->rollback->config.store, q->id, &known) ? &known : NULL);

@@ -200,9 +200,8 @@ static bool find_orphaned_logs(struct log_keeper *k)
     return found;
 }
 
-static void on_orphans_removed(uv_work_t *work, int status)
+static void on_orphans_removed(uv_work_t *work, int)
 {
-    (void)status;
     schedule_scan((struct log_keeper *)work);
 }
 

@@ -94,12 +94,10 @@ static bool on_list_chunk_received(struct holder *h, const struct value *result)
     return false;
 }
 
-static void on_chunk_reply(uint32_t code, const char *message, const struct value *result,
-                           void *data)
+static void on_chunk_reply(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct holder *h = data;
 
-    (void)message;
     if (code == 0 &&
         (h->changes != NULL ? on_change_chunk_sent(h, result) : on_list_chunk_received(h, result)))
         transfer_next_chunk(h);

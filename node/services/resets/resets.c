@@ -134,13 +134,12 @@ static void sample_connections_on_worker(uv_work_t *work)
     s->cpu_ms = sample_tcp_connections(s->samples);
 }
 
-static void on_connections_sampled(uv_work_t *work, int status)
+static void on_connections_sampled(uv_work_t *work, int)
 {
     struct resets *s = work->data;
     uint64_t now_ms = uv_now(s->config.loop);
     uint64_t resumptions = executor_resumption_count(s->config.executor);
 
-    (void)status;
     s->samples = NULL;
     s->sampled_ms = now_ms;
     /* Refresh the IPs' states: if one began to stop during the scan, its clients may have missed

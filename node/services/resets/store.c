@@ -60,11 +60,10 @@ static void write_connection_file(uv_work_t *work)
     (void)fclose(file);
 }
 
-static void on_connection_file_written(uv_work_t *work, int status)
+static void on_connection_file_written(uv_work_t *work, int)
 {
     struct resets *s = work->data;
 
-    (void)status;
     bytes_release(&s->file);
     s->is_storing = false;
 }

@@ -240,14 +240,13 @@ static void list_types_if_files_changed(struct installed *i)
 
 /* A driver probe that timed out or could not start changes nothing: high load must not make a node
  * lose its resource types. */
-static void on_driver_probed(const struct bytes *output, const char *why, void *data)
+static void on_driver_probed(const struct bytes *, const char *why, void *data)
 {
     struct installed *i = data;
     const struct type *t = type_at(i->position);
     struct probe *p = &i->probes[i->position++];
     int status = driver_query_status(i->query);
 
-    (void)output;
     i->query = NULL;
     if (i->closing) {
         scan_finish(i);

@@ -235,9 +235,8 @@ bool secrets_visit(const struct cluster *c, secret_visitor visit, void *data)
     return true;
 }
 
-static bool secret_is_file_reference(const struct secret_place *place, void *data)
+static bool secret_is_file_reference(const struct secret_place *place, void *)
 {
-    (void)data;
     return secret_path(place->value) != NULL;
 }
 

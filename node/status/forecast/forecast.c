@@ -74,11 +74,10 @@ static int compare_id(const void *key, const void *item)
 }
 
 /* Record preemptions as they happen: the group may restart elsewhere, which hides the stop. */
-static void record_simulated_group_stop(const struct event *e, uint64_t after_ms, void *data)
+static void record_simulated_group_stop(const struct event *e, uint64_t, void *data)
 {
     const struct watched_groups *s = data;
 
-    (void)after_ms;
     if (e->object != OBJECT_GROUP ||
         (e->cause != CAUSE_PREEMPTED && e->cause != CAUSE_PROVIDER_LOST &&
          e->cause != CAUSE_PROVIDER_STOPS))

@@ -134,9 +134,8 @@ uint64_t view_ending_at_ms(const struct group *g)
     return g->ending_ms == 0 ? 0 : g->ending_since_ms + g->ending_ms;
 }
 
-bool view_group_may_still_run(const struct view *v, const struct group *g)
+bool view_group_may_still_run(const struct view *, const struct group *g)
 {
-    (void)v;
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_may_still_run(find_instance_in_worst_state(g->resources[i])))
             return true;

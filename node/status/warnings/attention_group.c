@@ -27,9 +27,8 @@ static bool note_resource_found(struct finding *found, const struct resource *r)
     return r != NULL;
 }
 
-static bool group_has_blocked_stop(const struct finder *f, struct finding *found)
+static bool group_has_blocked_stop(const struct finder *, struct finding *found)
 {
-    (void)f;
     return note_resource_found(found, view_obstructed_resource(found->group));
 }
 
@@ -54,11 +53,10 @@ static void describe_blocked_stop(const struct finder *f, const struct fold *fol
 const struct group_rule attention_obstacle_rule = {ATTENTION_GROUP_OBSTACLE, BY_OWNER, true,
                                                    group_has_blocked_stop, describe_blocked_stop};
 
-static bool group_waits_out_terminate_budget(const struct finder *f, struct finding *found)
+static bool group_waits_out_terminate_budget(const struct finder *, struct finding *found)
 {
     const struct group *g = found->group;
 
-    (void)f;
     found->since_ms = g->ending_since_ms;
     found->until_ms = g->ending_since_ms + g->ending_ms;
     return g->ending_ms != 0 && g->fencing_resource == 0;
@@ -248,12 +246,11 @@ const struct group_rule attention_offline_rule = {ATTENTION_GROUP_OFFLINE, BY_CA
                                                   group_is_offline_but_should_run,
                                                   describe_offline_groups};
 
-static bool group_is_partly_online(const struct finder *f, struct finding *found)
+static bool group_is_partly_online(const struct finder *, struct finding *found)
 {
     const struct group *g = found->group;
     const struct resource *r = g->state == GROUP_PARTIAL_ONLINE ? find_unhealthy_resource(g) : NULL;
 
-    (void)f;
     if (r == NULL)
         return false;
     found->cause = r->why.cause;
@@ -307,9 +304,8 @@ static void describe_partly_online(const struct finder *f, const struct fold *fo
 const struct group_rule attention_incomplete_rule = {
     ATTENTION_GROUP_INCOMPLETE, BY_CAUSE, true, group_is_partly_online, describe_partly_online};
 
-static bool group_has_lost_saved_state(const struct finder *f, struct finding *found)
+static bool group_has_lost_saved_state(const struct finder *, struct finding *found)
 {
-    (void)f;
     return note_resource_found(found, find_resource_with_lost_state(found->group));
 }
 
@@ -336,11 +332,10 @@ static void describe_lost_saved_state(const struct finder *f, const struct fold 
 const struct group_rule attention_state_lost_rule = {
     ATTENTION_STATE_LOST, BY_OWNER, true, group_has_lost_saved_state, describe_lost_saved_state};
 
-static bool group_has_queued_operation(const struct finder *f, struct finding *found)
+static bool group_has_queued_operation(const struct finder *, struct finding *found)
 {
     const struct operation *op = &found->group->operation;
 
-    (void)f;
     found->cause = op->wait;
     found->since_ms = op->since_ms;
     return !member_is_queued_but_not_expected(found->group) && op->queued;

@@ -76,11 +76,10 @@ static const struct resource *find_resource_with_abandoned_lock(const struct gro
     return NULL;
 }
 
-static bool group_has_abandoned_lock(const struct finder *f, struct finding *found)
+static bool group_has_abandoned_lock(const struct finder *, struct finding *found)
 {
     const struct resource *r = find_resource_with_abandoned_lock(found->group);
 
-    (void)f;
     if (r != NULL)
         found->since_ms = resource_abandoned_lock(r)->since_ms;
     return r != NULL;

@@ -5,9 +5,8 @@
 #include "node/status/warnings/attention_private.h"
 #include "node/status/warnings/startable.h"
 
-static bool group_has_resource_warning(const struct finder *f, struct finding *found)
+static bool group_has_resource_warning(const struct finder *, struct finding *found)
 {
-    (void)f;
     return find_resource_with_warning(found->group) != NULL;
 }
 

@@ -51,11 +51,10 @@ const struct group_rule attention_copies_rule = {ATTENTION_COPIES_MISSING, BY_CA
 /* Return whether a group set (clone) runs although its desired state is Offline, so that no lost
  * instance is replaced. A client may have started one member or, below functional level
  * SET_OPERATION_LEVEL, a stop was refused. */
-static bool group_set_runs_but_should_not(const struct finder *f, struct finding *found)
+static bool group_set_runs_but_should_not(const struct finder *, struct finding *found)
 {
     const struct group *set = found->group;
 
-    (void)f;
     for (unsigned i = 0; i < set->resource_count; i++)
         if (view_resource_is_wanted(set->resources[i]))
             return false;

@@ -117,10 +117,8 @@ static bool read_output(struct control_run *run)
     return false;
 }
 
-static void on_readable(uv_poll_t *poll, int error, int events)
+static void on_readable(uv_poll_t *poll, int, int)
 {
-    (void)error;
-    (void)events;
     read_output(poll->data);
 }
 

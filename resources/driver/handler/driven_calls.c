@@ -276,13 +276,12 @@ static bool driver_exceeds_message_rate(struct handler *h)
     return ++h->message_count > DRIVER_MESSAGES_MAX;
 }
 
-void driven_on_readable(uv_poll_t *poll, int error, int events)
+void driven_on_readable(uv_poll_t *poll, int error, int)
 {
     struct handler *h = poll->data;
     struct driver_message m;
     ssize_t n = recv(h->link, &m, sizeof m, MSG_DONTWAIT);
 
-    (void)events;
     if (n < 0 && error == 0)
         return;
     if (driven_is_failed_or_killing(h)) {

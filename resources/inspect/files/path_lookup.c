@@ -259,10 +259,7 @@ struct path_lookup *path_lookup_new(const char *dir)
     return l;
 }
 
-static void keep_in_arena(void *found)
-{
-    (void)found;
-}
+static void keep_in_arena(void *) {}
 
 void path_lookup_free(struct path_lookup *l)
 {

@@ -150,15 +150,13 @@ static void on_batch_due(void *data)
     tick_by(p, clock_slewed_ms() + SOON_MS);
 }
 
-static void on_readable(uv_poll_t *poll, int status, int events)
+static void on_readable(uv_poll_t *poll, int, int)
 {
     struct recorder_process *p = poll->data;
     uint64_t now_ms = clock_slewed_ms();
     uint64_t delay_ms =
         MIN(BATCH_DELAY_MS + p->recording.starting_count / STARTS_PER_DELAY_MS, BATCH_DELAY_MS_MAX);
 
-    (void)status;
-    (void)events;
     for (unsigned i = 0; i < p->poll_count; i++)
         uv_poll_stop(&p->polls[i]);
     loop_timer_start(&p->batch, on_batch_due, MAX(p->rest_until_ms, now_ms + delay_ms) - now_ms, 0);
@@ -212,15 +210,13 @@ static void on_changes_pause_over(void *data)
     uv_poll_start(&p->changes, UV_READABLE, on_changes);
 }
 
-static void on_changes(uv_poll_t *poll, int status, int events)
+static void on_changes(uv_poll_t *poll, int, int)
 {
     enum { REST_FACTOR = 20 }; /* A busy directory gets a twentieth of a CPU at most. */
     struct recorder_process *p = poll->data;
     struct recording *r = &p->recording;
     uint64_t cpu_ms = clock_cpu_ms();
 
-    (void)status;
-    (void)events;
     changes_read(&r->changes, windows_on_change, r);
     if (r->was_armed && !p->is_busy) {
         p->is_busy = true;

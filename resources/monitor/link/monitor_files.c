@@ -80,11 +80,10 @@ bool monitor_files_lock(struct monitor_files *f, const char *dir)
 
 /* --------------------------------------------------------------- the other files */
 
-static int make_pid_file(const struct monitor_files *f, const char *path)
+static int make_pid_file(const struct monitor_files *, const char *path)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 
-    (void)f;
     if (fd < 0)
         return errno;
     int error = dprintf(fd, "%d\n", (int)getpid()) > 0 ? 0 : errno;

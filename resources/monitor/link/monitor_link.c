@@ -145,13 +145,10 @@ struct monitor_clocks *monitor_clocks(struct monitor *m)
 
 /* COMPAT(level 2): any answer proves liveness, even the error from an older monitor that does not
  * know `ping`. */
-static void monitor_on_pong(uint32_t code, const char *message, const struct value *result,
-                            void *data)
+static void monitor_on_pong(uint32_t code, const char *, const struct value *, void *data)
 {
     struct monitor *m = data;
 
-    (void)message;
-    (void)result;
     if (code != ERROR_CONNECTION_ABORTED)
         m->silent_since_ms = 0;
 }
@@ -471,11 +468,10 @@ static void monitor_broke(struct monitor *m)
     try_again(m, 0);
 }
 
-static void monitor_on_closed(struct rpc_conn *c, uint32_t code, void *data)
+static void monitor_on_closed(struct rpc_conn *c, uint32_t, void *data)
 {
     struct monitor *m = data;
 
-    (void)code;
     if (c == m->conn) {
         m->conn = NULL;
         monitor_orders_forget(m);
@@ -490,11 +486,10 @@ static const struct rpc_handlers monitor_handlers = {
     .closed = monitor_on_closed,
 };
 
-static void monitor_on_dialed(struct rpc_conn *c, uint32_t code, void *data)
+static void monitor_on_dialed(struct rpc_conn *c, uint32_t, void *data)
 {
     struct monitor *m = data;
 
-    (void)code;
     m->dial = NULL;
     if (c == NULL) {
         unreached(m);

@@ -45,12 +45,10 @@ void monitor_orders_forget(struct monitor *m)
 
 static void orders_send(struct monitor *m);
 
-static void monitor_on_answer(uint32_t code, const char *message, const struct value *result,
-                              void *data)
+static void monitor_on_answer(uint32_t code, const char *message, const struct value *, void *data)
 {
     struct monitor *m = data;
 
-    (void)result;
     assert(monitor_orders(m)->under_way > 0);
     monitor_orders(m)->under_way--;
     if (code == ERROR_CONNECTION_ABORTED)
@@ -102,11 +100,9 @@ static void message_order(struct monitor *m, const char *method, struct message 
     orders_send(m);
 }
 
-static void monitor_on_shutdown_answered(uint32_t code, const char *message,
-                                         const struct value *result, void *data)
+static void monitor_on_shutdown_answered(uint32_t code, const char *message, const struct value *,
+                                         void *)
 {
-    (void)result;
-    (void)data;
     if (code != 0 && code != ERROR_CONNECTION_ABORTED)
         log_warn("monitor", "the monitor did not accept the shutdown request: %s (%u)", message,
                  code);

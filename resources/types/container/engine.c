@@ -58,11 +58,10 @@ static size_t on_response_header(char *data, size_t size, size_t count, void *ar
     return size * count;
 }
 
-static int on_socket_created(void *argument, curl_socket_t socket, curlsocktype purpose)
+static int on_socket_created(void *argument, curl_socket_t socket, curlsocktype)
 {
     struct transfer *t = argument;
 
-    (void)purpose;
     t->socket = socket;
     setsockopt(socket, SOL_SOCKET, SO_PASSCRED, &(int){1}, sizeof(int));
     return CURL_SOCKOPT_OK;

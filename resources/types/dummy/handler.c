@@ -175,10 +175,8 @@ static void on_online(uv_timer_t *timer)
     status(h, HANDLER_ONLINE, 0, "online");
 }
 
-static void dummy_online(struct handler *h, const uint8_t *instructions, size_t len)
+static void dummy_online(struct handler *h, const uint8_t *, size_t)
 {
-    (void)instructions;
-    (void)len;
     begin(h, number(h, "OnlineDelay"), number(h, "HangOnline") != 0, on_online);
 }
 
@@ -332,9 +330,8 @@ static void on_demoted(uv_timer_t *timer)
         h->context->events->acted(code, "simulated failure (FailDemote)", h->context->data);
 }
 
-static void dummy_act(struct handler *h, enum copy_action action, const struct copy_terms *terms)
+static void dummy_act(struct handler *h, enum copy_action action, const struct copy_terms *)
 {
-    (void)terms;
     h->promoted |= action == COPY_PROMOTE;
     if (action == COPY_PROMOTE)
         uv_timer_start(&h->check, on_promoted, number(h, "PromoteDelay"), 0);

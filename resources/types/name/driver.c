@@ -307,16 +307,14 @@ static enum driver_outcome name_online(struct driver *d)
     return name_find(d);
 }
 
-static enum driver_outcome name_offline(struct driver *d)
+static enum driver_outcome name_offline(struct driver *)
 {
-    (void)d;
     nsupdate_kill(&nsupdate);
     return DRIVER_DONE;
 }
 
-static enum driver_outcome name_check(struct driver *d, bool thorough)
+static enum driver_outcome name_check(struct driver *, bool)
 {
-    (void)d, (void)thorough;
     return DRIVER_DONE;
 }
 

@@ -125,11 +125,10 @@ static enum driver_outcome run_reconcile_pass(void)
     return schedule_next_reconcile(outcome);
 }
 
-static enum driver_outcome postgresql_on_poll_timer(struct driver *d)
+static enum driver_outcome postgresql_on_poll_timer(struct driver *)
 {
     bool has_changed = load_cluster_state() && cluster_state_has_changed();
 
-    (void)d;
     if (has_changed || copy.is_busy || elapsed_ms(round_ms) >= ROUND_MS || server_exit_is_pending())
         return run_reconcile_pass();
     return schedule_next_reconcile(DRIVER_DONE);
@@ -145,10 +144,8 @@ static void skip_checks_unless_serving(void)
         driver_report_readiness_unknown();
 }
 
-static enum driver_outcome postgresql_check(struct driver *d, bool thorough)
+static enum driver_outcome postgresql_check(struct driver *, bool)
 {
-    (void)d;
-    (void)thorough;
     load_cluster_state();
     enum driver_outcome outcome = run_reconcile_pass();
     skip_checks_unless_serving();

@@ -65,9 +65,8 @@ static bool copy_is_fenced_standby(const struct view *v, const struct copy *c)
     return is_standby(v, c) && has_stopped_receiving_wal(v, c) && c->report.position != 0;
 }
 
-static bool node_has_database(const struct view *v, const struct copy *c)
+static bool node_has_database(const struct view *, const struct copy *c)
 {
-    (void)v;
     return c->report.role >= ROLE_STARTING;
 }
 
@@ -94,9 +93,8 @@ bool rules_promotion_is_moving(const struct view *v)
     return false;
 }
 
-static bool has_older_driver(const struct view *v, const struct copy *c)
+static bool has_older_driver(const struct view *, const struct copy *c)
 {
-    (void)v;
     return c->report.role != ROLE_UNKNOWN && c->report.protocol < DRIVER_PROTOCOL;
 }
 
@@ -134,21 +132,18 @@ static bool overlaps_every_commit_quorum(struct standbys s, uint64_t copies)
     return count_copies(s.members & ~copies) < s.quorum;
 }
 
-static bool node_status_is_missing(const struct view *v, const struct copy *c)
+static bool node_status_is_missing(const struct view *, const struct copy *c)
 {
-    (void)v;
     return c->is_wanted && c->report.role == ROLE_UNKNOWN;
 }
 
-static bool is_restored(const struct view *v, const struct copy *c)
+static bool is_restored(const struct view *, const struct copy *c)
 {
-    (void)v;
     return c->report.role == ROLE_RESTORED;
 }
 
-static bool is_running_primary(const struct view *v, const struct copy *c)
+static bool is_running_primary(const struct view *, const struct copy *c)
 {
-    (void)v;
     return c->report.role == ROLE_PRIMARY;
 }
 
@@ -161,9 +156,8 @@ static bool restored_backup_may_take_over(const struct view *v)
                                                            : node_has_database) == 0;
 }
 
-static bool is_near_and_empty(const struct view *v, const struct copy *c)
+static bool is_near_and_empty(const struct view *, const struct copy *c)
 {
-    (void)v;
     return !c->is_distant && c->report.role == ROLE_EMPTY;
 }
 

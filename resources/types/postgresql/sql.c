@@ -37,11 +37,7 @@ static enum sql_outcome close_after_error(struct session *s)
     return SQL_UNREACHED;
 }
 
-static void ignore_notice(void *data, const char *text)
-{
-    (void)data;
-    (void)text;
-}
+static void ignore_notice(void *, const char *) {}
 
 static enum sql_outcome connect_until(struct session *s, const char *conninfo, uint64_t end_ms)
 {

@@ -35,12 +35,10 @@ static void on_misconfigured(uv_timer_t *timer)
                                h->context->data);
 }
 
-static void process_online(struct handler *h, const uint8_t *instructions, size_t len)
+static void process_online(struct handler *h, const uint8_t *, size_t)
 {
     const char *wrong = process_build_guardian_config(h);
 
-    (void)instructions;
-    (void)len;
     if (wrong != NULL) {
         h->state = PROCESS_FAILED;
         snprintf(h->remark, sizeof h->remark, "%s", wrong);

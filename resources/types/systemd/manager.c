@@ -107,9 +107,8 @@ static bool connect_before_deadline(struct manager *m)
     return false;
 }
 
-static int on_reply(sd_bus_message *reply, void *ret, sd_bus_error *unused)
+static int on_reply(sd_bus_message *reply, void *ret, sd_bus_error *)
 {
-    (void)unused;
     *(sd_bus_message **)ret = sd_bus_message_ref(reply);
     return 1;
 }

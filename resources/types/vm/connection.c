@@ -22,16 +22,10 @@ static char refusal[CONNECTION_ERROR_BYTES]; /* Why the last connection attempt 
 static uint64_t refused_ms;                  /* When the last connection attempt failed. */
 
 /* libvirt would print each error, also those that the driver expects. */
-static void ignore_libvirt_error(void *data, virErrorPtr error)
-{
-    (void)data;
-    (void)error;
-}
+static void ignore_libvirt_error(void *, virErrorPtr) {}
 
-static void on_connection_closed(virConnectPtr connection, int reason, void *data)
+static void on_connection_closed(virConnectPtr connection, int, void *)
 {
-    (void)reason;
-    (void)data;
     pthread_mutex_lock(&lock);
     is_lost |= connection == current;
     pthread_cond_broadcast(&changed);

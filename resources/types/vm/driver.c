@@ -133,13 +133,12 @@ static enum driver_outcome vm_probe(struct driver *d, enum presence *ret)
 
 /* Skip the user's health checks while the guest is paused, or another program has stopped it: their
  * failure would destroy it. */
-static enum driver_outcome vm_check(struct driver *d, bool thorough)
+static enum driver_outcome vm_check(struct driver *d, bool)
 {
     enum driver_outcome outcome = vm_poll(d);
     enum pause_state pause_state = watch_get_pause_state();
     struct disk_error error;
 
-    (void)thorough;
     if (qemu_has_exited(&get_or_init_guest(d)->qemu, 0) ||
         watch_get_health(&error) == HEALTH_NO_SPACE ||
         (pause_state != PAUSE_NONE && pause_state != PAUSE_UNKNOWN))

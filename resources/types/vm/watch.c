@@ -60,13 +60,10 @@ static enum stop_reason stop_reason_of_event(int detail, enum stop_reason before
     }
 }
 
-static int on_lifecycle_event(virConnectPtr connection, virDomainPtr domain, int event, int detail,
-                              void *data)
+static int on_lifecycle_event(virConnectPtr, virDomainPtr domain, int event, int detail, void *)
 {
     char uuid[VIR_UUID_STRING_BUFLEN] = "?";
 
-    (void)connection;
-    (void)data;
     virDomainGetUUIDString(domain, uuid);
     pthread_mutex_lock(&lock);
     if (strcmp(uuid, watched.uuid) == 0) {

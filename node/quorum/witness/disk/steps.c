@@ -167,10 +167,8 @@ static bool step_check_node_and_disk(struct step *s)
 
 /* -------------------------------------------------------------------- the port */
 
-static void on_test_connection(struct rpc_conn *conn, void *data)
+static void on_test_connection(struct rpc_conn *, void *)
 {
-    (void)conn;
-    (void)data;
     _exit(0);
 }
 

@@ -101,14 +101,11 @@ static void succeed(struct fence_claim *f, unsigned level)
     end_attempt(f, NULL);
 }
 
-static void on_told(unsigned level, const struct fence_item *item, enum fence_outcome outcome,
-                    const char *text, void *data)
+static void on_told(unsigned, const struct fence_item *, enum fence_outcome outcome, const char *,
+                    void *data)
 {
     struct fence_claim *f = data;
 
-    (void)level;
-    (void)item;
-    (void)text;
     f->was_seen_on = outcome == FENCE_DONE;
 }
 
@@ -159,11 +156,10 @@ static void watch_switching(struct fence_claim *f)
         loop_timer_start(&f->watch_timer, on_watch_timer, WATCH_MS, 0);
 }
 
-static void on_watched(bool is_off, const char *words, void *data)
+static void on_watched(bool is_off, const char *, void *data)
 {
     struct fence_claim *f = data;
 
-    (void)words;
     f->watching = NULL;
     if (is_off)
         succeed(f, f->watched_level);

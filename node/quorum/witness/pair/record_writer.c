@@ -54,12 +54,11 @@ static void on_record_stored(struct tiebreaker *t, uint64_t now)
     }
 }
 
-static void on_written(uv_work_t *work, int status)
+static void on_written(uv_work_t *work, int)
 {
     struct tiebreaker *t = work->data;
     uint64_t now = clock_boot_ms();
 
-    (void)status;
     t->write.is_running = false;
     if (t->closing)
         return;

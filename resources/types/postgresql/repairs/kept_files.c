@@ -76,11 +76,8 @@ static char *list_names(struct instance *in, const char *directory, const char *
 
 /* ------------------------------------------------------------ single files */
 
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *at)
+static int remove_entry(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)kind;
-    (void)at;
     return remove(path);
 }
 

@@ -35,11 +35,7 @@ struct summary {
     const char *problem;
 };
 
-static void ignore_libvirt_error(void *data, virErrorPtr error)
-{
-    (void)data;
-    (void)error;
-}
+static void ignore_libvirt_error(void *, virErrorPtr) {}
 
 static void connect_to(struct summarizer *s, const char *pattern)
 {

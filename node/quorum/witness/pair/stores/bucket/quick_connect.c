@@ -16,12 +16,10 @@ static bool is_connected(int fd)
 }
 
 /* IPv6 is left to libcurl, which falls back to IPv4 sooner than waiting here would. */
-static curl_socket_t on_open(void *data, curlsocktype purpose, struct curl_sockaddr *to)
+static curl_socket_t on_open(void *, curlsocktype, struct curl_sockaddr *to)
 {
     int fd = socket(to->family, to->socktype | SOCK_NONBLOCK | SOCK_CLOEXEC, to->protocol);
 
-    (void)data;
-    (void)purpose;
     if (fd < 0 || to->family != AF_INET)
         return fd;
     if (connect(fd, &to->addr, to->addrlen) != 0 && errno == EINPROGRESS)
@@ -32,10 +30,8 @@ static curl_socket_t on_open(void *data, curlsocktype purpose, struct curl_socka
     return CURL_SOCKET_BAD;
 }
 
-static int on_opened(void *data, curl_socket_t fd, curlsocktype purpose)
+static int on_opened(void *, curl_socket_t fd, curlsocktype)
 {
-    (void)data;
-    (void)purpose;
     return is_connected(fd) ? CURL_SOCKOPT_ALREADY_CONNECTED : CURL_SOCKOPT_OK;
 }
 
