@@ -131,7 +131,7 @@ static void save_cache(void)
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
 
     for (bool saved = true; saved && cache.is_unsaved && !cache.is_saving;) {
-        struct bytes text = BYTES_INIT;
+        [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
         for (const struct name *n = cache.names; n < cache.names + cache.count; n++)
             for (unsigned i = 0; i < n->known.count; i++)
@@ -140,7 +140,6 @@ static void save_cache(void)
         cache.is_saving = true;
         pthread_mutex_unlock(&cache.lock);
         saved = cache.path[0] == '\0' || file_replace(cache.path, text.data, text.len, options);
-        bytes_release(&text);
         pthread_mutex_lock(&cache.lock);
         cache.is_saving = false;
         cache.is_unsaved |= !saved;

@@ -61,10 +61,9 @@ static const char usage[] =
 
 static void print_help(void)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     fputs(manual_locate_pages(&a, usage), stdout);
-    arena_release(&a);
 }
 
 enum { LARGE_BYTES = 1 << 20, HEAP_STEP_BYTES = 8 << 20 };

@@ -76,7 +76,7 @@ static uint32_t copy_node_data(struct arena *a, const char *from, const char *to
 
 uint32_t salvage_back_up_data(const char *dir, char **ret_text)
 {
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     time_t now = time(NULL);
     char stamp[32] = "";
     struct tm utc;
@@ -92,6 +92,5 @@ uint32_t salvage_back_up_data(const char *dir, char **ret_text)
                                       "that directory, free some space, and try again",
                                       to, error_text(code));
     free(to);
-    arena_release(&arena);
     return code;
 }

@@ -88,14 +88,13 @@ static void simulate_recovery(struct replica *r, const struct replay_node *node)
 /* Write and read back a snapshot: a crash in either would stop the repaired daemon again. */
 static void simulate_snapshot(const struct replica *r)
 {
-    struct bytes state = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes state = BYTES_INIT;
     struct cluster *read;
 
     replica_snapshot(r, &state);
     if (replica_read(state.data, state.len, &read) != 0)
         abort();
     cluster_free(read);
-    bytes_release(&state);
 }
 
 /* Replay the Raft log, recording each step in `progress` so that the parent can locate a crash. */
@@ -197,7 +196,7 @@ static void print_commands(const struct offline_log *log, uint64_t first, uint64
     uint64_t count = 0;
 
     for (uint64_t index = first; index <= last; index++) {
-        struct arena arena = {0};
+        [[gnu::cleanup(arena_release)]] struct arena arena = {0};
         struct batch_cursor cursor;
         struct batch_header header;
         const uint8_t *command;
@@ -214,7 +213,6 @@ static void print_commands(const struct offline_log *log, uint64_t first, uint64
             free(ring[count % lines]);
             ring[count++ % lines] = xstrdup(line);
         }
-        arena_release(&arena);
     }
     if (count == 0)
         puts("  none except lease renewals");

@@ -20,8 +20,7 @@ static bool char_is_unsafe_for_terminals(uint32_t c)
 
 static const char *copy_sanitized(struct arena *a, const char *s, size_t len, bool clean)
 {
-    struct bytes out = BYTES_INIT;
-    const char *copy;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     for (size_t i = 0; i < len;) {
         uint32_t c = 0;
@@ -35,9 +34,7 @@ static const char *copy_sanitized(struct arena *a, const char *s, size_t len, bo
             bytes_append(&out, s + i, n);
         i += n == 0 ? 1 : n;
     }
-    copy = arena_strndup(a, out.len == 0 ? "" : (const char *)out.data, out.len);
-    bytes_release(&out);
-    return copy;
+    return arena_strndup(a, out.len == 0 ? "" : (const char *)out.data, out.len);
 }
 
 const char *sanitize_utf8(struct arena *a, const char *s, size_t len)

@@ -114,19 +114,16 @@ bool measure_parse_value(const struct measure *m, const char *text, int64_t *ret
 {
     const char *bracket = strstr(text, " (");
     size_t len = strlen(text);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     int64_t inside;
-    bool good;
 
     if (bracket == NULL || text[len - 1] != ')')
         return parse_name_or_number(m, text, ret);
     /* In a text such as "2 (failover)", both parts must mean the same number. */
-    good = parse_name_or_number(m, arena_strndup(&a, text, (size_t)(bracket - text)), ret) &&
+    return parse_name_or_number(m, arena_strndup(&a, text, (size_t)(bracket - text)), ret) &&
            parse_name_or_number(
                m, arena_strndup(&a, bracket + 2, len - (size_t)(bracket - text) - 3), &inside) &&
            inside == *ret;
-    arena_release(&a);
-    return good;
 }
 
 const char *measure_join_value_names(struct arena *a, const struct measure *m, const char *between)

@@ -312,13 +312,10 @@ static void print_element(struct bytes *out, const struct xml *e, int indent)
 
 const char *xml_print(const struct xml *e)
 {
-    struct bytes out = BYTES_INIT;
-    const char *text;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     if (e == NULL)
         return "";
     print_element(&out, e, 0);
-    text = arena_strndup(e->arena, (const char *)out.data, out.len);
-    bytes_release(&out);
-    return text;
+    return arena_strndup(e->arena, (const char *)out.data, out.len);
 }

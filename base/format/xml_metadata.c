@@ -149,7 +149,7 @@ bool xml_parse_metadata(struct xml *document, const char *text, size_t len,
                         struct xml_metadata_options options)
 {
     const struct xml_options strict = {.depth_max = options.depth_max, .keeps_white_space = true};
-    struct bytes repaired = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes repaired = BYTES_INIT;
     struct xml_error error;
 
     /* XML allows no blank line before its declaration, but agents print one. */
@@ -159,7 +159,5 @@ bool xml_parse_metadata(struct xml *document, const char *text, size_t len,
         return true;
     document->children = NULL;
     repair_malformed_xml(text, len, &repaired);
-    bool ok = parse_skipping_errors(document, (const char *)repaired.data, repaired.len, options);
-    bytes_release(&repaired);
-    return ok;
+    return parse_skipping_errors(document, (const char *)repaired.data, repaired.len, options);
 }

@@ -71,7 +71,7 @@ static uint64_t status_number(const char *status, const char *key)
 /* Fill in the state and the sleeps of `t`. Returns the number of threads of its process, or 0. */
 static uint64_t read_status(struct cpu_wait_thread *t)
 {
-    struct bytes status = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes status = BYTES_INIT;
     char path[PATH_BYTES];
 
     file_load(thread_file_path(t, "status", path), 0, STATUS_BYTES_MAX, &status);
@@ -81,7 +81,6 @@ static uint64_t read_status(struct cpu_wait_thread *t)
 
     t->is_runnable = strstr(text, "\nState:\tR") != NULL;
     t->sleeps = status_number(text, "\nvoluntary_ctxt_switches:");
-    bytes_release(&status);
     return thread_count;
 }
 

@@ -17,7 +17,7 @@ static bool find_directory(const char *installed, const char *built, const char 
 {
     const char *const places[] = {installed, built};
     char own[PATH_MAX];
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool found = false;
 
     if (!process_get_exe_directory(own))
@@ -28,7 +28,6 @@ static bool find_directory(const char *installed, const char *built, const char 
         found = access(arena_printf(&a, "%s/%s", directory, file), F_OK) == 0 &&
                 realpath(directory, ret) != NULL;
     }
-    arena_release(&a);
     return found;
 }
 
@@ -62,7 +61,7 @@ static const char *locate_page(struct arena *a, const char *page)
 
 const char *manual_locate_pages(struct arena *a, const char *text)
 {
-    struct bytes located = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes located = BYTES_INIT;
 
     while (*text != '\0') {
         size_t len = strspn(text, PATH_CHARACTERS);
@@ -77,7 +76,5 @@ const char *manual_locate_pages(struct arena *a, const char *text)
         text += len;
     }
     bytes_append(&located, "", 1);
-    const char *copy = arena_strdup(a, (const char *)located.data);
-    bytes_release(&located);
-    return copy;
+    return arena_strdup(a, (const char *)located.data);
 }

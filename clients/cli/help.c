@@ -173,7 +173,7 @@ static void print_properties(FILE *to, const struct command *c)
 {
     const char *noun = strcmp(c->noun, "what-if") == 0 ? "group" : c->noun;
     struct property_info info;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (c->rest != REST_SETTINGS || !get_property_by_index(noun, NULL, 0, &info))
         return;
@@ -190,16 +190,14 @@ static void print_properties(FILE *to, const struct command *c)
                 info.kind == SETTING_DWORD ? property_default_text(&a, &info) : "");
     if (strcmp(noun, "resource") == 0)
         fputs("For type-specific properties, see `holdfast type show TYPE`.\n", to);
-    arena_release(&a);
 }
 
 /* Print `text`, with the files of the manual's pages in place of their names. */
 static void print_with_pages(FILE *to, const char *before, const char *text, const char *after)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     fprintf(to, "%s%s%s", before, manual_locate_pages(&a, text), after);
-    arena_release(&a);
 }
 
 static void help_command(const struct command *c, FILE *to)

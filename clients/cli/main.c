@@ -61,11 +61,10 @@ int main(int argc, char *argv[])
         .socket = getenv(is_set("HOLDFAST_SOCKET") ? "HOLDFAST_SOCKET" : "HOLDFAST_NODE_SOCKET"),
         .in_service = is_set("HOLDFAST_NODE_SOCKET") || is_set("HOLDFAST_RESOURCE"),
     };
-    struct arena words = {0};
+    [[gnu::cleanup(arena_release)]] struct arena words = {0};
 
     hide_tokens(&words, argc, argv);
     int status = cli_run(argc, argv, &io);
-    arena_release(&words);
 
     /* A full disk behind `holdfast ... > file` must not look like success. */
     if (fflush(stdout) != 0 || ferror(stdout)) {

@@ -69,7 +69,7 @@ uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
     static const struct call call = {.method = "identity.get"};
     bool needs_change = (desired & (ASKS_BOTH | CLUSAPI_CHANGE_ACCESS)) != 0;
     const struct value *identity = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (!needs_change && (desired & MAXIMUM_ALLOWED) == 0) {
         *ret_granted = CLUSAPI_READ_ACCESS;
@@ -82,7 +82,6 @@ uint32_t access_grant(struct session *s, uint32_t desired, DWORD *ret_granted)
         *ret_granted = CLUSAPI_ALL_ACCESS;
         code = ERROR_SUCCESS;
     }
-    arena_release(&a);
     return code;
 }
 
@@ -125,7 +124,7 @@ DWORD WINAPI ClusterSetAccountAccess(HCLUSTER hCluster, LPCWSTR szAccountSID, DW
     struct call call = {.changing = true};
     const struct value *answer;
     const char *account;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (o == NULL)
         return ERROR_INVALID_HANDLE;
@@ -137,7 +136,6 @@ DWORD WINAPI ClusterSetAccountAccess(HCLUSTER hCluster, LPCWSTR szAccountSID, DW
         call.name = access_entry_name(account, &a);
         code = session_call(o->session, &call, &a, &answer);
     }
-    arena_release(&a);
     handled_release(o);
     return code;
 }

@@ -59,7 +59,7 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
                                    LPDWORD lpcchClusterName, LPCLUSTERVERSIONINFO lpClusterInfo)
 {
     const char *name = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = ERROR_INVALID_PARAMETER;
     struct object *o = handle_get(hCluster, HANDLE_CLUSTER);
 
@@ -71,7 +71,6 @@ DWORD WINAPI GetClusterInformation(HCLUSTER hCluster, LPWSTR lpszClusterName,
         code = version_fill(lpClusterInfo);
     if (code == ERROR_SUCCESS)
         code = wide_copy_out(name, lpszClusterName, lpcchClusterName);
-    arena_release(&a);
     handled_release(o);
     return code;
 }
@@ -106,7 +105,7 @@ DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName
 {
     struct object *cluster = handle_get(hCluster, HANDLE_CLUSTER);
     const char *witness = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code =
         cluster != NULL ? read_witness_name(cluster, &a, &witness) : ERROR_INVALID_HANDLE;
 
@@ -119,7 +118,6 @@ DWORD WINAPI GetClusterQuorumResource(HCLUSTER hCluster, LPWSTR lpszResourceName
         uint32_t device_code = wide_copy_out(witness, lpszDeviceName, lpcchDeviceName);
         code = code != ERROR_SUCCESS ? code : device_code;
     }
-    arena_release(&a);
     return code;
 }
 
@@ -128,7 +126,7 @@ DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR, DWORD dwMaxQ
     struct object *resource = NULL;
     uint32_t code = object_get_for_change(hResource, HANDLE_RESOURCE, &resource);
     const char *witness = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (code == ERROR_SUCCESS)
         code = read_witness_name(resource, &a, &witness);
@@ -137,6 +135,5 @@ DWORD WINAPI SetClusterQuorumResource(HRESOURCE hResource, LPCWSTR, DWORD dwMaxQ
         code = ERROR_NOT_SUPPORTED; /* Only `holdfast cluster witness` changes the witness. */
     else if (code == ERROR_SUCCESS && dwMaxQuoLogSize != CLUS_NODE_MAJORITY_QUORUM)
         code = ERROR_NOT_QUORUM_CAPABLE;
-    arena_release(&a);
     return code;
 }

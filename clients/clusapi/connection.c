@@ -43,7 +43,7 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
     unsigned connect_ms = timeout_ms < CONNECT_MS ? timeout_ms : CONNECT_MS;
     const struct value *status = NULL;
     const char *message = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     char *why = NULL;
 
     assert(c->client == NULL);
@@ -69,7 +69,6 @@ uint32_t connection_open(struct connection *c, unsigned timeout_ms)
         route_set_login(c->route, &login);
     else
         connection_close(c);
-    arena_release(&a);
     return code;
 }
 

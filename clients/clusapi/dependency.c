@@ -29,7 +29,7 @@ BOOL WINAPI CanResourceBeDependent(HRESOURCE hResource, HRESOURCE hResourceDepen
 {
     struct object *resource = handle_get(hResource, HANDLE_RESOURCE), *provider = NULL;
     uint32_t code = ERROR_INVALID_HANDLE;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (resource != NULL && hResourceDependent != NULL)
         code = object_get_argument(resource, hResourceDependent, HANDLE_RESOURCE, &provider);
@@ -38,7 +38,6 @@ BOOL WINAPI CanResourceBeDependent(HRESOURCE hResource, HRESOURCE hResourceDepen
                                                        .on = object_reference(provider, &a)});
     if (code != ERROR_SUCCESS)
         SetLastError(code);
-    arena_release(&a);
     handled_release(provider);
     handled_release(resource);
     return code == ERROR_SUCCESS;
@@ -48,7 +47,7 @@ DWORD WINAPI SetClusterResourceDependencyExpression(HRESOURCE hResource,
                                                     LPCWSTR lpszDependencyExpression)
 {
     const char *expression = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call_params more = {0};
     struct change change = {.call = {.method = "resource.dependencies", .more = &more}};
     uint32_t code = ERROR_INVALID_PARAMETER;
@@ -59,7 +58,6 @@ DWORD WINAPI SetClusterResourceDependencyExpression(HRESOURCE hResource,
         code = object_change(hResource, HANDLE_RESOURCE, &change);
     }
     params_release(&more);
-    arena_release(&a);
     return code;
 }
 
@@ -68,7 +66,7 @@ DWORD WINAPI GetClusterResourceDependencyExpression(HRESOURCE hResource,
                                                     LPDWORD lpcchDependencyExpression)
 {
     const struct value *resource = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = lpcchDependencyExpression != NULL
                         ? object_read(hResource, HANDLE_RESOURCE, &a, &resource)
                         : ERROR_INVALID_PARAMETER;
@@ -76,6 +74,5 @@ DWORD WINAPI GetClusterResourceDependencyExpression(HRESOURCE hResource,
     if (code == ERROR_SUCCESS)
         code = wide_copy_out(value_text(resource, "expression"), lpszDependencyExpression,
                              lpcchDependencyExpression);
-    arena_release(&a);
     return code;
 }

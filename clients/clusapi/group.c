@@ -55,7 +55,7 @@ static bool group_type_is_free(CLUSGROUP_TYPE type)
 static uint32_t group_type_note(HGROUP handle, CLUSGROUP_TYPE type)
 {
     struct object *group = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = object_get_for_change(handle, HANDLE_GROUP, &group);
 
     if (code == ERROR_SUCCESS)
@@ -63,7 +63,6 @@ static uint32_t group_type_note(HGROUP handle, CLUSGROUP_TYPE type)
                            &(struct key_step){"set", key_path_of(HANDLE_GROUP, group->id, &a),
                                               key_value_of_dword("GroupType", type, &a)},
                            1, NULL);
-    arena_release(&a);
     handled_release(group);
     return code;
 }
@@ -128,7 +127,7 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(HGROUP hGroup, LPWSTR lpszNodeNa
 {
     const struct value *group = NULL;
     const char *owner = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = object_read(hGroup, HANDLE_GROUP, &a, &group);
     if (code == ERROR_SUCCESS) {
@@ -136,7 +135,6 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(HGROUP hGroup, LPWSTR lpszNodeNa
         code = wide_copy_out(owner, lpszNodeName, lpcchNodeName);
     }
     int state = object_state(code, group);
-    arena_release(&a);
     return (CLUSTER_GROUP_STATE)state;
 }
 
@@ -145,13 +143,12 @@ CLUSTER_GROUP_STATE WINAPI GetClusterGroupState(HGROUP hGroup, LPWSTR lpszNodeNa
 static CLUSTER_GROUP_STATE group_progress(HGROUP group)
 {
     const struct value *object = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = object_read(group, HANDLE_GROUP, &a, &object);
     int state = object_state(code, object);
     if (state == ClusterGroupFailed && value_is_true(object, "recovers"))
         state = ClusterGroupPending;
-    arena_release(&a);
     return (CLUSTER_GROUP_STATE)state;
 }
 
@@ -228,12 +225,11 @@ static bool has_arrived(HGROUP group, const struct whereabouts *was, HNODE desti
 {
     struct whereabouts is = whereabouts_get(group);
     struct object *node = handle_get(destination, HANDLE_NODE);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool arrived = is.state == was->state && is.state != ClusterGroupPending &&
                    (node != NULL ? wcscmp(is.owner, wide_from_utf8(node->name, &a)) == 0
                                  : wcscmp(is.owner, was->owner) != 0);
 
-    arena_release(&a);
     handled_release(node);
     return arrived;
 }
@@ -422,7 +418,7 @@ DWORD WINAPI DestroyClusterGroup(HGROUP hGroup)
 {
     struct object *group = NULL;
     struct destruction d = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
 
     if (code == ERROR_SUCCESS)
@@ -444,7 +440,6 @@ DWORD WINAPI DestroyClusterGroup(HGROUP hGroup)
     if (code == ERROR_SUCCESS)
         code =
             send_changes(group->session, d.steps + FIRST_DELETION, d.count - FIRST_DELETION, NULL);
-    arena_release(&a);
     handled_release(group);
     return code;
 }

@@ -88,14 +88,13 @@ static DWORD dependency_change(pair_fn *change, void *dependent, enum handle_kin
                                enum handle_kind on_kind)
 {
     struct object *o = NULL, *provider = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = on != NULL ? object_get_for_change(dependent, kind, &o) : ERROR_INVALID_HANDLE;
 
     if (code == ERROR_SUCCESS)
         code = object_get_argument(o, on, on_kind, &provider);
     if (code == ERROR_SUCCESS)
         code = provider->may_change ? change(o, provider, &a) : access_refuse_change();
-    arena_release(&a);
     handled_release(provider);
     handled_release(o);
     return to_windows_code(code);
@@ -197,7 +196,7 @@ static DWORD set_group_dependency_expression(void *handle, enum handle_kind kind
     const struct value *group = NULL;
     struct value names = TREE_ARRAY;
     struct object *o = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = object_get_for_change(handle, kind, &o);
 
     if (code == ERROR_SUCCESS)
@@ -206,7 +205,6 @@ static DWORD set_group_dependency_expression(void *handle, enum handle_kind kind
         code = object_fetch(o, &a, &group);
     if (code == ERROR_SUCCESS)
         code = replace_start_dependencies(o, group, &names, &a);
-    arena_release(&a);
     handled_release(o);
     return to_windows_code(code);
 }

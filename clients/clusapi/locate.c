@@ -72,7 +72,7 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
 {
     const struct value *node;
     const char *where;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = name_to_utf8(name, &a, &where);
 
     /* Try the name as a host first: another cluster may have a node with the same name as a node of
@@ -85,7 +85,6 @@ uint32_t locate_cluster(LPCWSTR name, struct session **ret)
         else if (is_this_machine(where, &a))
             code = place_open_session("", &a, ret);
     }
-    arena_release(&a);
     return code;
 }
 
@@ -94,7 +93,7 @@ uint32_t get_node_cluster_state(LPCWSTR name, DWORD *ret_state)
     const struct value *node = NULL;
     struct session *s = NULL;
     const char *where;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = name_to_utf8(name, &a, &where);
 
     if (code == ERROR_SUCCESS)
@@ -110,6 +109,5 @@ uint32_t get_node_cluster_state(LPCWSTR name, DWORD *ret_state)
         }
     }
     session_release(s);
-    arena_release(&a);
     return code;
 }

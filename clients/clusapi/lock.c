@@ -47,14 +47,13 @@ static uint32_t send_lock_request(HRESOURCE handle, const char *method, const st
 {
     const struct call call = {.method = method, .fields = fields};
     const struct value *answer = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = handle == HOLDFAST_OWN_RESOURCE
                         ? call_for_own_resource(call, &a, &answer)
                         : send_resource_change(handle, call, &a, &answer);
 
     if (code == ERROR_SUCCESS && ret_lock != NULL)
         *ret_lock = value_number(answer, "lock");
-    arena_release(&a);
     /* COMPAT(level 4): a node of an older release does not know the call. */
     return code == ERROR_INVALID_FUNCTION ? ERROR_CLUSTER_INCOMPATIBLE_VERSIONS : code;
 }
@@ -64,7 +63,7 @@ DWORD WINAPI HoldfastLockResourceEx(HRESOURCE hResource, LPCWSTR lpszReason, DWO
 {
     const DWORD keep = dwFlags & ~(DWORD)HOLDFAST_LOCK_NEEDS_UNLOCK;
     const char *reason = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = ERROR_INVALID_PARAMETER;
 
     if (pLock != NULL && keep <= HOLDFAST_LOCK_KEEP_STOPPED &&
@@ -81,7 +80,6 @@ DWORD WINAPI HoldfastLockResourceEx(HRESOURCE hResource, LPCWSTR lpszReason, DWO
             pairs[fields.len++] = (struct value_pair)TREE_PAIR("needs_unlock", tree_bool(true));
         code = send_lock_request(hResource, "resource.lock", &fields, pLock);
     }
-    arena_release(&a);
     return code;
 }
 
@@ -151,7 +149,7 @@ static DWORD list_locks(HRESOURCE hResource, HOLDFAST_LOCK *plain, HOLDFAST_LOCK
 {
     bool fills = plain != NULL || extended != NULL;
     const struct value *resource = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = lpcLocks != NULL ? object_read(hResource, HANDLE_RESOURCE, &a, &resource)
                                      : ERROR_INVALID_PARAMETER;
     const struct value *locks = value_get_array(resource, "locks");
@@ -168,7 +166,6 @@ static DWORD list_locks(HRESOURCE hResource, HOLDFAST_LOCK *plain, HOLDFAST_LOCK
         code = fills && locks->len > *lpcLocks ? ERROR_MORE_DATA : ERROR_SUCCESS;
         *lpcLocks = locks->len;
     }
-    arena_release(&a);
     return code;
 }
 

@@ -35,13 +35,12 @@ CLUSTER_NETWORK_STATE WINAPI GetClusterNetworkState(HNETWORK hNetwork)
 DWORD WINAPI GetClusterNetworkId(HNETWORK hNetwork, LPWSTR lpszNetworkId, LPDWORD lpcchName)
 {
     const struct value *network = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = lpcchName != NULL ? object_read(hNetwork, HANDLE_NETWORK, &a, &network)
                                       : ERROR_INVALID_PARAMETER;
 
     if (code == ERROR_SUCCESS)
         code = wide_copy_out(format_id(network, HANDLE_NETWORK, &a), lpszNetworkId, lpcchName);
-    arena_release(&a);
     return code;
 }
 

@@ -19,12 +19,9 @@ HNODE WINAPI OpenClusterNode(HCLUSTER hCluster, LPCWSTR lpszNodeName)
 
 HNODE WINAPI OpenClusterNodeById(HCLUSTER hCluster, DWORD nodeId)
 {
-    struct arena a = {0};
-    HNODE node =
-        OpenClusterNode(hCluster, wide_from_utf8(object_id_text(HANDLE_NODE, nodeId, &a), &a));
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    arena_release(&a);
-    return node;
+    return OpenClusterNode(hCluster, wide_from_utf8(object_id_text(HANDLE_NODE, nodeId, &a), &a));
 }
 
 BOOL WINAPI CloseClusterNode(HNODE hNode)
@@ -64,7 +61,7 @@ static uint32_t node_read_local(struct arena *a, const struct value **ret)
 DWORD WINAPI GetClusterNodeId(HNODE hNode, LPWSTR lpszNodeId, LPDWORD lpcchName)
 {
     const struct value *node = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = ERROR_INVALID_PARAMETER;
 
     if (lpcchName != NULL)
@@ -72,7 +69,6 @@ DWORD WINAPI GetClusterNodeId(HNODE hNode, LPWSTR lpszNodeId, LPDWORD lpcchName)
             hNode == NULL ? node_read_local(&a, &node) : object_read(hNode, HANDLE_NODE, &a, &node);
     if (code == ERROR_SUCCESS)
         code = wide_copy_out(format_id(node, HANDLE_NODE, &a), lpszNodeId, lpcchName);
-    arena_release(&a);
     return code;
 }
 

@@ -72,7 +72,7 @@ static uint32_t open_named(const struct object *via, enum handle_kind kind, cons
                        .cluster_may_change = via->cluster_may_change,
                        .session = via->session};
     const struct value *value = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = object_look_up(via->session, kind, name, &a, &value);
     if (code == ERROR_SUCCESS && (!value_get_uint(value, "id", &o.id) ||
@@ -82,7 +82,6 @@ static uint32_t open_named(const struct object *via, enum handle_kind kind, cons
         o.name = arena_strndup(&a, name, strlen(name));
         *ret = object_handle_new(kind, &o);
     }
-    arena_release(&a);
     return code;
 }
 
@@ -93,7 +92,7 @@ void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desi
     const char *utf8 = NULL;
     void *handle = NULL;
     DWORD granted = 0;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = via != NULL ? validate_desired_access(desired) : ERROR_INVALID_HANDLE;
     if (code == ERROR_SUCCESS)
@@ -104,7 +103,6 @@ void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desi
         code = open_named(via, kind, utf8, granted, &handle);
     if (code == ERROR_SUCCESS && ret_granted != NULL)
         *ret_granted = granted;
-    arena_release(&a);
     handled_release(via);
     return handle_or_error(code, handle);
 }
@@ -113,7 +111,7 @@ uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR 
                        struct call *create, void **ret)
 {
     const struct value *answer;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     create->changing = true;
     uint32_t code = wide_to_utf8(name, NAME_BYTES_MAX, &a, &create->name);
@@ -121,7 +119,6 @@ uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR 
         code = session_call(via->session, create, &a, &answer);
     if (code == ERROR_SUCCESS)
         code = open_named(via, kind, create->name, CLUSAPI_ALL_ACCESS, ret);
-    arena_release(&a);
     return code;
 }
 
@@ -292,10 +289,7 @@ int object_state(uint32_t code, const struct value *object)
 int object_read_state(void *handle, enum handle_kind kind)
 {
     const struct value *object = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = object_read(handle, kind, &a, &object);
-    int state = object_state(code, object);
-
-    arena_release(&a);
-    return state;
+    return object_state(code, object);
 }

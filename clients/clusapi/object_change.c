@@ -10,7 +10,7 @@
 uint32_t object_send_change(const struct object *o, struct call *call)
 {
     const struct value *answer = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     call->changing = true;
     call->name = object_reference(o, &a);
@@ -19,18 +19,16 @@ uint32_t object_send_change(const struct object *o, struct call *call)
     if (code == ERROR_SUCCESS)
         code = reply_result_code(answer);
     call->name = NULL;
-    arena_release(&a);
     return code;
 }
 
 uint32_t object_dry_run(const struct object *o, struct call *call)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     call->name = object_reference(o, &a);
     uint32_t code = dry_run_calls(o->session, call, 1);
     call->name = NULL;
-    arena_release(&a);
     return code;
 }
 
@@ -50,9 +48,9 @@ static uint32_t resolve_handle_argument(const struct object *o, void *handle, en
 uint32_t object_change(void *handle, enum handle_kind kind, struct change *change)
 {
     struct call call = change->call;
-    struct bytes instructions = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes instructions = BYTES_INIT;
     struct object *o = handle_get(handle, kind);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     operation_set_last(0);
     if (o == NULL)
@@ -71,8 +69,6 @@ uint32_t object_change(void *handle, enum handle_kind kind, struct change *chang
         call.instructions_len = instructions.len;
         code = object_send_change(o, &call);
     }
-    bytes_release(&instructions);
-    arena_release(&a);
     handled_release(o);
     return code;
 }
@@ -81,7 +77,7 @@ uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, 
 {
     struct call call = {.method = method};
     struct object *o = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = object_get_for_change(handle, kind, &o);
 
     if (code == ERROR_SUCCESS)
@@ -92,6 +88,5 @@ uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, 
     if (code == ERROR_SUCCESS)
         session_note_level(o->session, GUID_LEVEL);
     handled_release(o);
-    arena_release(&a);
     return code == ERROR_OBJECT_ALREADY_EXISTS ? ERROR_ALREADY_EXISTS : code;
 }

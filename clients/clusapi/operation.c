@@ -43,7 +43,7 @@ static void outcome_from_reply(const struct value *answer, HOLDFAST_OUTCOME *ret
 static DWORD outcome_poll(struct session *s, uint64_t id, bool *ret_watched, HOLDFAST_OUTCOME *ret)
 {
     const struct value *answer = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *fields =
         TREE_OF(TREE_PAIR("id", tree_uint(id)), TREE_PAIR("ended", tree_bool(true)));
 
@@ -58,7 +58,6 @@ static DWORD outcome_poll(struct session *s, uint64_t id, bool *ret_watched, HOL
         code = ERROR_IO_PENDING;
     else if (code == ERROR_SUCCESS || error_means_no_outcome(code))
         code = ERROR_NOT_FOUND;
-    arena_release(&a);
     return code;
 }
 

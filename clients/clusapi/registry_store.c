@@ -69,7 +69,7 @@ static bool is_text(uint32_t type)
 
 void key_value_decode(const struct value *map, struct arena *a, struct key_value *ret)
 {
-    struct bytes wide = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes wide = BYTES_INIT;
     const uint8_t *data = NULL;
     size_t len = 0;
 
@@ -86,7 +86,6 @@ void key_value_decode(const struct value *map, struct arena *a, struct key_value
         memcpy(aligned, data, len);
     ret->data = aligned;
     ret->len = len;
-    bytes_release(&wide);
 }
 
 const struct key_value *key_value_find(const struct key_content *content, const char *name)
@@ -240,7 +239,7 @@ uint32_t store_read_values(struct session *s, struct key_step *reads, unsigned c
 static bool encode_registry_step(const struct key_step *step, struct sink *s)
 {
     const struct key_value *v = &step->value;
-    struct bytes narrow = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes narrow = BYTES_INIT;
     bool valid = true;
 
     sink_map_begin(s);
@@ -257,7 +256,6 @@ static bool encode_registry_step(const struct key_step *step, struct sink *s)
         sink_kv_bin(s, "data", v->data, v->len);
     }
     sink_end(s);
-    bytes_release(&narrow);
     return valid;
 }
 
@@ -289,7 +287,7 @@ uint32_t store_write(struct session *s, const struct key_step *steps, unsigned c
 {
     const struct value *answer;
     struct reason reason = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call_params more = {0};
     struct call call = {
         .method = "registry.write", .changing = true, .more = &more, .ret_reason = &reason};
@@ -301,6 +299,5 @@ uint32_t store_write(struct session *s, const struct key_step *steps, unsigned c
     if (ret_failed != NULL)
         *ret_failed = failed;
     params_release(&more);
-    arena_release(&a);
     return code;
 }

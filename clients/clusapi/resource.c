@@ -69,7 +69,7 @@ HRESOURCE WINAPI CreateClusterResource(HGROUP hGroup, LPCWSTR lpszResourceName,
     struct object *group = NULL;
     const char *type = NULL;
     void *resource = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = object_get_for_change(hGroup, HANDLE_GROUP, &group);
     if (code == ERROR_SUCCESS && (dwFlags & ~(DWORD)CLUSTER_RESOURCE_VALID_FLAGS) != 0)
@@ -78,7 +78,6 @@ HRESOURCE WINAPI CreateClusterResource(HGROUP hGroup, LPCWSTR lpszResourceName,
         code = wide_to_utf8(lpszResourceType, NAME_BYTES_MAX, &a, &type);
     if (code == ERROR_SUCCESS)
         code = resource_create(group, lpszResourceName, type, dwFlags, &a, &resource);
-    arena_release(&a);
     handled_release(group);
     return handle_or_error(code, resource);
 }
@@ -102,7 +101,7 @@ CLUSTER_RESOURCE_STATE WINAPI GetClusterResourceState(HRESOURCE hResource, LPWST
 {
     const struct value *resource = NULL;
     const char *owner = "", *group = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = object_read(hResource, HANDLE_RESOURCE, &a, &resource);
     if (code == ERROR_SUCCESS) {
@@ -114,7 +113,6 @@ CLUSTER_RESOURCE_STATE WINAPI GetClusterResourceState(HRESOURCE hResource, LPWST
         code = owner_code != ERROR_SUCCESS ? owner_code : group_code;
     }
     int state = object_state(code, resource);
-    arena_release(&a);
     return (CLUSTER_RESOURCE_STATE)state;
 }
 
@@ -126,7 +124,7 @@ static bool provider_has_failed(HRESOURCE handle)
 {
     struct object *o = handle_get(handle, HANDLE_RESOURCE);
     const struct value *resource = NULL, *group = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (o != NULL && object_fetch(o, &a, &resource) == ERROR_SUCCESS)
         object_look_up(o->session, HANDLE_GROUP, value_text(resource, "group"), &a, &group);
@@ -134,7 +132,6 @@ static bool provider_has_failed(HRESOURCE handle)
                       array_length(value_get(resource, "providers")) > 0 &&
                       value_number(group, "state_code") == ClusterGroupFailed &&
                       !value_is_true(group, "recovers");
-    arena_release(&a);
     handled_release(o);
     return has_failed;
 }

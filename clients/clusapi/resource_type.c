@@ -148,13 +148,10 @@ void add_type_defaults(const struct type *t, bool separate_monitor, struct call_
 
 uint32_t store_type_name_on_resource(const struct type *t, const struct object *resource)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct key_step step = {"set", key_path_of(HANDLE_RESOURCE, resource->id, &a),
                             key_value_of_text("Type", t->name, &a)};
-    uint32_t code = store_write(resource->session, &step, 1, NULL);
-
-    arena_release(&a);
-    return code;
+    return store_write(resource->session, &step, 1, NULL);
 }
 
 /* -------------------------------------------------------------- the API's calls */
@@ -209,7 +206,7 @@ DWORD WINAPI CreateClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTy
     const DWORD ms[] = {dwLooksAlivePollInterval, dwIsAlivePollInterval};
     const char *name = NULL, *shown = NULL, *file = NULL;
     struct object *cluster = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = object_get_for_change(hCluster, HANDLE_CLUSTER, &cluster);
     if (code == ERROR_SUCCESS)
@@ -220,7 +217,6 @@ DWORD WINAPI CreateClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTy
         code = wide_to_utf8(lpszResourceTypeDll, PATH_MAX, &a, &file);
     if (code == ERROR_SUCCESS)
         code = type_create(cluster->session, name, shown, agent_type_of_file(file, &a), ms, &a);
-    arena_release(&a);
     handled_release(cluster);
     return code;
 }
@@ -249,14 +245,13 @@ DWORD WINAPI DeleteClusterResourceType(HCLUSTER hCluster, LPCWSTR lpszResourceTy
 {
     struct object *cluster = NULL;
     const char *name = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     uint32_t code = object_get_for_change(hCluster, HANDLE_CLUSTER, &cluster);
     if (code == ERROR_SUCCESS)
         code = wide_to_utf8(lpszResourceTypeName, NAME_BYTES_MAX, &a, &name);
     if (code == ERROR_SUCCESS)
         code = type_delete(cluster->session, name, &a);
-    arena_release(&a);
     handled_release(cluster);
     return code;
 }

@@ -147,12 +147,10 @@ const char *session_cluster_name(const struct session *s, struct arena *a)
 
 bool session_is_foreign(const struct session *a, const struct session *b)
 {
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const char *name_a = route_cluster_name(a->route, &arena);
     const char *name_b = route_cluster_name(b->route, &arena);
-    bool foreign = name_a[0] != '\0' && name_b[0] != '\0' && strcmp(name_a, name_b) != 0;
-    arena_release(&arena);
-    return foreign;
+    return name_a[0] != '\0' && name_b[0] != '\0' && strcmp(name_a, name_b) != 0;
 }
 
 static struct connection *connection_take(struct session *s)

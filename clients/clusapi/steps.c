@@ -35,7 +35,7 @@ uint32_t dry_run_calls(struct session *s, const struct call *steps, unsigned cou
 {
     const struct value *answer = NULL;
     struct call_params more = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_uint(params_add(&more, "horizon_ms"), 0);
     sink_array(params_add(&more, "steps"), count);
@@ -46,7 +46,6 @@ uint32_t dry_run_calls(struct session *s, const struct call *steps, unsigned cou
     if (code == ERROR_SUCCESS)
         code = first_reply_error(value_get(answer, "replies"), steps, count, &a);
     params_release(&more);
-    arena_release(&a);
     return code;
 }
 
@@ -59,14 +58,13 @@ uint32_t send_changes(struct session *s, const struct call *steps, unsigned coun
     while (code == ERROR_SUCCESS && done < count) {
         const struct value *answer = NULL;
         struct call call = steps[done];
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         call.changing = true;
         code = session_call(s, &call, &a, &answer);
         if (code == ERROR_SUCCESS)
             code = reply_result_code(answer);
         done += code == ERROR_SUCCESS;
-        arena_release(&a);
     }
     if (ret_done != NULL)
         *ret_done = done;

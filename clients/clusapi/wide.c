@@ -42,14 +42,13 @@ uint32_t wide_copy_out(const char *utf8, wchar_t *buffer, DWORD *count)
     if (count == NULL)
         return ERROR_SUCCESS;
 
-    struct bytes wide = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes wide = BYTES_INIT;
     if (!proplist_text_from_utf8(utf8, strlen(utf8), PROPLIST_WCHAR, &wide))
         return ERROR_INVALID_DATA; /* The text comes from the wire: anything can be in it. */
     size_t len = wide.len / sizeof(wchar_t);
     bool fits =
         buffer == NULL || copy_bounded((const wchar_t *)(void *)wide.data, len, buffer, *count);
     *count = (DWORD)len;
-    bytes_release(&wide);
     return fits ? ERROR_SUCCESS : ERROR_MORE_DATA;
 }
 
@@ -72,12 +71,10 @@ void wide_append(struct bytes *out, const char *utf8)
 
 wchar_t *wide_from_utf8(const char *utf8, struct arena *a)
 {
-    struct bytes wide = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes wide = BYTES_INIT;
 
     wide_append(&wide, utf8);
-    wchar_t *copy = memcpy(arena_alloc(a, wide.len), wide.data, wide.len);
-    bytes_release(&wide);
-    return copy;
+    return memcpy(arena_alloc(a, wide.len), wide.data, wide.len);
 }
 
 static uint32_t word_at(const uint8_t *list, size_t at)

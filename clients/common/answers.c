@@ -29,8 +29,7 @@ static const char *text_hex(struct arena *a, const uint8_t *p, size_t len)
 /* Join the items with commas: "a, b, c" for an array, "k v, k v" for a map. */
 static const char *join_items_as_text(struct arena *a, const struct value *v)
 {
-    struct bytes out = BYTES_INIT;
-    const char *text;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     for (uint32_t i = 0; i < v->len; i++) {
         const char *comma = i == 0 ? "" : ", ";
@@ -40,9 +39,7 @@ static const char *join_items_as_text(struct arena *a, const struct value *v)
             bytes_printf(&out, "%s%s %s", comma, text_value(a, &v->pairs[i].key),
                          text_value(a, &v->pairs[i].value));
     }
-    text = out.len == 0 ? "-" : arena_strndup(a, (const char *)out.data, out.len);
-    bytes_release(&out);
-    return text;
+    return out.len == 0 ? "-" : arena_strndup(a, (const char *)out.data, out.len);
 }
 
 const char *text_value(struct arena *a, const struct value *v)

@@ -149,10 +149,10 @@ static void write_hunk(const struct lines *from, const struct lines *to, struct 
 
 const char *line_diff(struct arena *a, const char *from_text, const char *to_text)
 {
-    struct arena scratch = {0};
+    [[gnu::cleanup(arena_release)]] struct arena scratch = {0};
     struct lines from = split_lines(&scratch, from_text), to = split_lines(&scratch, to_text);
     struct position at = {0}, before = {0};
-    struct bytes out = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     mark_lone_lines(from, to);
     for (char sign; (sign = take_line(&from, &to, &at)) != 0; before = at) {
@@ -164,9 +164,5 @@ const char *line_diff(struct arena *a, const char *from_text, const char *to_tex
         write_hunk(&from, &to, (struct position){before.from - context, before.to - context}, at,
                    &out);
     }
-    const char *text = out.len > 0 ? arena_strndup(a, (const char *)out.data, out.len) : "";
-
-    bytes_release(&out);
-    arena_release(&scratch);
-    return text;
+    return out.len > 0 ? arena_strndup(a, (const char *)out.data, out.len) : "";
 }

@@ -38,19 +38,17 @@ uint32_t request_call(struct client *c, const char *method, const struct value *
                       unsigned timeout_ms, struct arena *a, const struct value **ret,
                       const char **ret_message)
 {
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
 
     params_write(params, NULL, &encoded);
-    uint32_t code = client_call(c, method, &encoded, timeout_ms, a, ret, ret_message);
-    bytes_release(&encoded);
-    return code;
+    return client_call(c, method, &encoded, timeout_ms, a, ret, ret_message);
 }
 
 uint32_t request_attempt(struct client *c, const struct request_attempt *attempt, struct arena *a,
                          const struct value **ret, const char **ret_message)
 {
     struct once *once = attempt->once;
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     uint32_t code = 0;
 
     /* Locks get no retry deadline: a service may lack permission to read the cluster's time. */
@@ -67,7 +65,6 @@ uint32_t request_attempt(struct client *c, const struct request_attempt *attempt
     else
         params_write(NULL, attempt->params, &encoded);
     code = client_call(c, attempt->method, &encoded, attempt->answer_ms, a, ret, ret_message);
-    bytes_release(&encoded);
     if (once != NULL)
         exactly_once_record_result(once, code);
     return code;

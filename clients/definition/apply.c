@@ -61,14 +61,13 @@ bool remote_backoff(struct remote *r, const char *group, const char *cause, cons
 static bool await_idle_groups(struct remote *r, const struct value *groups)
 {
     for (long pause_ms = POLL_MS_MIN;;) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const char *busy;
         bool ok = find_busy_group(r, groups, &a, &busy);
 
         if (busy != NULL)
             ok = remote_backoff(r, busy, "the group's operation is still in progress",
                                 "holdfast operation list", &pause_ms);
-        arena_release(&a);
         if (!ok || busy == NULL)
             return ok;
     }
@@ -116,7 +115,7 @@ static bool error_is_already_exists(uint32_t code)
 
 static bool execute_step(struct remote *r, struct planned *p, const struct step *step)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct remote_call call = {.method = step->method,
                                .params = TREE_MAP,
                                .changing = true,
@@ -143,7 +142,6 @@ static bool execute_step(struct remote *r, struct planned *p, const struct step 
         warn_unless_predicted(r, p, call.about, value_text(answer, "warning"));
     VALUE_EACH (warning, ok ? value_get_array(answer, "warnings") : NULL)
         warn_unless_predicted(r, p, call.about, warning->str);
-    arena_release(&a);
     return ok;
 }
 
@@ -207,7 +205,7 @@ static void add_state_mismatch(struct remote *r, struct mismatches *m, const cha
 
 static void report_mismatches(struct remote *r, const struct mismatches *m)
 {
-    struct bytes cause = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes cause = BYTES_INIT;
     struct step_failure f = m->first;
 
     bytes_printf(&cause, "%s", f.cause);
@@ -217,7 +215,6 @@ static void report_mismatches(struct remote *r, const struct mismatches *m)
                      m->groups.pairs[i].key.str);
     f.cause = arena_strndup(r->arena, (const char *)cause.data, cause.len);
     step_failure_report(r, &f);
-    bytes_release(&cause);
 }
 
 /* Return whether a resource is in an `or` dependency and cannot run on its node: not a failure. */
@@ -232,7 +229,7 @@ static bool check_state_after_step(struct remote *r, const struct step *step, st
     const char *about = make_object_label(r->arena, step->noun, step->name);
     const char *desired = step_is_start(step) ? "Online" : "Offline";
     const struct value *object;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool ok = remote_read_object(r, step->noun, step->name, &a, &object);
 
     /* A group without resources is always Offline. */
@@ -241,7 +238,6 @@ static bool check_state_after_step(struct remote *r, const struct step *step, st
         !is_unused_alternative(object) && (resources == NULL || resources->len > 0))
         add_state_mismatch(r, m, step->group, about, value_text(object, "state"), desired,
                            format_why_command(&a, step->name));
-    arena_release(&a);
     return ok;
 }
 
@@ -281,7 +277,7 @@ static bool await_group_desired_states(struct remote *r, const struct goal goals
 
     for (long pause_ms = POLL_MS_MIN; ok && waits;) {
         const struct value *group;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const char *state = "";
 
         ok = remote_read_object(r, "group", goals->group, &a, &group);
@@ -302,7 +298,6 @@ static bool await_group_desired_states(struct remote *r, const struct goal goals
                 r, m, unmet->group, make_object_label(&a, "resource", unmet->name), state, desired,
                 is_left ? advise_on_unmet_goal(&a, unmet) : format_why_command(&a, unmet->name));
         }
-        arena_release(&a);
     }
     return ok;
 }

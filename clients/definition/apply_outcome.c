@@ -118,7 +118,7 @@ bool check_earlier_stops(struct remote *r, const struct planned *p)
     const struct value *group = NULL;
     const char *read = NULL;
     struct step_failure f = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool ok = true;
 
     for (unsigned i = 0; ok && f.code == 0 && i < p->plan.goal_count; i++) {
@@ -134,7 +134,6 @@ bool check_earlier_stops(struct remote *r, const struct planned *p)
         if (ok)
             check_resource_surely_stopped(r->arena, goal, group, &f);
     }
-    arena_release(&a);
     if (f.code != 0)
         step_failure_report(r, &f);
     return ok && f.code == 0;

@@ -203,7 +203,7 @@ bool check_step_precondition(struct remote *r, const struct planned *p, const st
     const char *noun = step_is_stop(step) ? "group" : step->noun;
     const char *name = step_is_stop(step) ? step->group : step->name;
     const struct value *object;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool ok = remote_read_object(r, noun, name, &a, &object);
     const char *cause = NULL;
 
@@ -215,7 +215,6 @@ bool check_step_precondition(struct remote *r, const struct planned *p, const st
     if (cause != NULL)
         r->refuse(r, make_object_label(&a, noun, name), ERROR_REVISION_MISMATCH, cause,
                   "run `holdfast plan` again, and review the changes");
-    arena_release(&a);
     return ok && cause == NULL;
 }
 

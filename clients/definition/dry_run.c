@@ -305,7 +305,8 @@ static bool network_error_may_be_spurious(const struct part *part, uint32_t code
 static bool simulate_plan_part(struct remote *r, struct planned *p, struct part *part)
 {
     const struct value *answer;
-    struct arena a = {0}; /* A separate arena: the reply may have megabytes. */
+    /* A separate arena: the reply may have megabytes. */
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool ok = dry_run_first_steps(r, part, part->count, NULL, &a, &answer);
 
     if (ok) {
@@ -322,7 +323,6 @@ static bool simulate_plan_part(struct remote *r, struct planned *p, struct part 
     } else if (part->refused != 0) {
         ok = report_refused_step(r, p, part, &a);
     }
-    arena_release(&a);
     return ok;
 }
 
@@ -338,14 +338,13 @@ static int compare_steps_by_connected_groups(const void *a, const void *b)
 
 static size_t get_encoded_step_size(const struct step *step)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct value item = build_whatif_item(&a, step);
     struct message m;
 
     sink_value(message_begin(&m), &item);
     size_t len = message_bytes(&m)->len;
     message_release(&m);
-    arena_release(&a);
     return len;
 }
 

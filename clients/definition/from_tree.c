@@ -349,16 +349,14 @@ static bool read_entries(struct reading *r, enum entry_kind kind, const struct v
 
 static bool check_resources_unique(struct reading *r, const struct entries *groups)
 {
-    struct arena scratch = {0};
+    [[gnu::cleanup(arena_release)]] struct arena scratch = {0};
     struct entries all = {0};
 
     for (unsigned i = 0; i < groups->count; i++)
         for (unsigned k = 0; k < groups->items[i].resources.count; k++)
             entries_add(&scratch, &all, ENTRY_RESOURCE, groups->items[i].resources.items[k].name);
-    bool ok = check_unique(
+    return check_unique(
         r, &all, "rename one of the resources: resource names must be unique across all groups");
-    arena_release(&scratch);
-    return ok;
 }
 
 static bool read_section(struct reading *r, const struct value_pair *p, struct definition *d)

@@ -6,13 +6,10 @@
 static const char *format_expression(struct arena *a, const struct expression *e,
                                      const char *const names[])
 {
-    struct bytes text = BYTES_INIT;
-    const char *copy;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     expression_text(e, names, &text);
-    copy = text.len > 0 ? arena_strndup(a, (const char *)text.data, text.len) : "";
-    bytes_release(&text);
-    return copy;
+    return text.len > 0 ? arena_strndup(a, (const char *)text.data, text.len) : "";
 }
 
 const char *join_dependencies(struct arena *a, const struct value *names)

@@ -9,7 +9,7 @@
  * they run. Those are the required properties, or all if `exact` or if none is required. */
 static const char *build_resource_signature(struct arena *a, const struct entry *r, bool exact)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     const char *copy;
     bool has_any = false;
 
@@ -26,7 +26,6 @@ static const char *build_resource_signature(struct arena *a, const struct entry 
         toml_write_value(&pair->value, &text);
     }
     copy = arena_strndup(a, (const char *)text.data, text.len);
-    bytes_release(&text);
     return has_any || exact ? copy : build_resource_signature(a, r, true);
 }
 
@@ -70,7 +69,7 @@ static void warn_of_rename(struct planner *p, const struct entry *from, const st
 
 void warn_of_probable_renames(struct planner *p, const struct entry *want, const struct entry *have)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool *is_source = arena_alloc(&a, have->resources.count + 1);
     bool *is_target = arena_alloc(&a, want->resources.count + 1);
 
@@ -90,7 +89,6 @@ void warn_of_probable_renames(struct planner *p, const struct entry *want, const
             k += order >= 0;
         }
     }
-    arena_release(&a);
 }
 
 /* Return whether the new group `want` looks like a rename of `group`: the definition drops `group`,

@@ -186,7 +186,7 @@ static bool scan_to_closing_quotes(struct toml_scanner *s, const char *end, stru
 
 static bool scan_string(struct toml_scanner *s, const char *end, struct value *ret)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     bool ok = scan_to_closing_quotes(s, end, &text);
 
     if (ok)
@@ -194,7 +194,6 @@ static bool scan_string(struct toml_scanner *s, const char *end, struct value *r
             .type = VALUE_STR,
             .len = (uint32_t)text.len,
             .str = arena_strndup(s->arena, text.len > 0 ? (const char *)text.data : "", text.len)};
-    bytes_release(&text);
     return ok;
 }
 

@@ -62,7 +62,7 @@ static const char *transition_key(struct arena *a, const struct value *item)
 void deduplicate_transitions(struct arena *a, struct planned *p)
 {
     struct value all = p->transitions, positions = TREE_MAP;
-    struct arena scratch = {0};
+    [[gnu::cleanup(arena_release)]] struct arena scratch = {0};
     bool *is_listed = arena_alloc(&scratch, all.len + (size_t)1);
 
     for (uint32_t i = 0; i < all.len; i++)
@@ -78,7 +78,6 @@ void deduplicate_transitions(struct arena *a, struct planned *p)
             tree_append(a, &p->transitions, all.items[i]);
         is_listed[position] = true;
     }
-    arena_release(&scratch);
     if (p->lacks_transitions)
         tree_append(a, &p->warnings,
                     tree_text("the plan's list is incomplete: more resources start or stop than a "

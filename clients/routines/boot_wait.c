@@ -62,7 +62,7 @@ bool boot_wait(struct routine *r)
     const struct value *first = NULL;
     const char *awaited, *printed = "";
     uint64_t begun_ms = clock_boot_ms();
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     while (clock_boot_ms() - begun_ms < BOOT_MS_MAX &&
            (awaited = find_awaited_node_or_quorum(r, &a, &first)) != NULL) {
@@ -80,6 +80,5 @@ bool boot_wait(struct routine *r)
         }
         arena_release(&a);
     }
-    arena_release(&a);
     return r->halt.reason == NULL;
 }

@@ -14,7 +14,7 @@ static struct setback run_adoption_step(struct routine *r, const struct value *s
     struct setback refusal;
 
     do {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         struct call call;
 
         refusal = (struct setback){0};
@@ -25,7 +25,6 @@ static struct setback run_adoption_step(struct routine *r, const struct value *s
         routine_call(r, &call, &a, &refusal);
         if (refusal.code == ERROR_INVALID_STATE && any_operation_is_running(r, &a))
             end_ms = clock_boot_ms() + ROUTINE_PATIENCE_MS;
-        arena_release(&a);
     } while (refusal.code == ERROR_INVALID_STATE && clock_boot_ms() < end_ms &&
              routine_sleep(r, ROUTINE_POLL_MS));
     if (refusal.reason != NULL)
@@ -41,7 +40,7 @@ static struct setback await_online(struct routine *r, const char *name)
 
     for (unsigned ms = 0, idle_ms = 0; !is_online && failure.reason == NULL && routine_sleep(r, ms);
          ms = ROUTINE_POLL_MS) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const char *state = value_text(routine_read(r, "resource.get", name, &a), "state");
 
         is_online = strcmp(state, "Online") == 0;
@@ -52,7 +51,6 @@ static struct setback await_online(struct routine *r, const char *name)
                                                     "%s is %s: `holdfast why %s` shows the cause",
                                                     name, state, shell_operand(name).text),
                                        ERROR_RESOURCE_FAILED};
-        arena_release(&a);
     }
     return failure;
 }
@@ -64,7 +62,7 @@ static struct setback await_maintenance_exit(struct routine *r)
     bool probes = true;
 
     for (unsigned ms = 0; probes && routine_sleep(r, ms); ms = ROUTINE_POLL_MS) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const struct value *maintenance =
             value_get_map(routine_read(r, "cluster.get", NULL, &a), "cluster_maintenance");
 
@@ -73,7 +71,6 @@ static struct setback await_maintenance_exit(struct routine *r)
             failure = (struct setback){"in-maintenance",
                                        "recovery stays suspended: see `holdfast cluster status`",
                                        ERROR_INVALID_STATE};
-        arena_release(&a);
     }
     return failure;
 }
@@ -87,7 +84,7 @@ static void warn_of_unguarded_disks(struct hand_over *h)
     VALUE_EACH (step, &h->steps) {
         if (!field_equals(step, "method", "wait") || !routine_sleep(r, 0))
             continue;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const char *name = value_text(step, "name");
         struct value cases = tree_array_at(
             value_get_map(routine_read(r, "resource.get", name, &a), "disk_guard"), "cases");
@@ -96,7 +93,6 @@ static void warn_of_unguarded_disks(struct hand_over *h)
         if (field_equals(on_owner, "after_loss", "waits") ||
             field_equals(on_owner, "after_loss", "unguarded"))
             routine_print(r, "! %s: %s", name, value_text(on_owner, "text"));
-        arena_release(&a);
     }
 }
 

@@ -233,7 +233,7 @@ static const struct value *find_missing_provider(struct schedule *s,
 static bool defer_primary_until_providers_run(struct schedule *s, struct scheduled_call *call,
                                               bool *ret_is_coming)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *provider = find_missing_provider(s, call->group, &a);
     bool is_held = provider != NULL;
 
@@ -245,7 +245,6 @@ static bool defer_primary_until_providers_run(struct schedule *s, struct schedul
                          "it stays offline, because it depends on %s, which is not online",
                          value_text(provider, "name")),
             ERROR_GROUP_NOT_ONLINE};
-    arena_release(&a);
     return is_held;
 }
 

@@ -232,7 +232,7 @@ static void record_desired_state_index(struct schedule *s, const struct schedule
                                        bool is_known)
 {
     struct value changes = TREE_MAP;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     for (const struct scheduled_group *m = s->groups; m < s->groups + s->group_count; m++) {
         if (m != g && m->set != g)
@@ -242,7 +242,6 @@ static void record_desired_state_index(struct schedule *s, const struct schedule
                  now != NULL ? tree_uint(value_number(now, "wanted_index")) : TREE_NIL);
     }
     stop_record_write(&s->routine, s->run, &changes);
-    arena_release(&a);
 }
 
 /* Find a dependent group that could not be stopped. Stopping its provider `g` might kill it. */

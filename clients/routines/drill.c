@@ -359,11 +359,10 @@ static void await_instances_promotable(struct drill *d)
 {
     routine_await_groups(&d->routine, &d->before, false);
     for (uint64_t end_ms = clock_boot_ms() + CATCH_UP_MS, polls = 0; clock_boot_ms() < end_ms;) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         struct value resources = read_resources(d, &a);
         bool is_behind = clone_lost_promotion_score(d, &resources, NULL);
 
-        arena_release(&a);
         if (!is_behind || !routine_sleep(&d->routine, SCORE_POLL_MS))
             break;
         if (polls++ == 0)

@@ -75,7 +75,7 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
     uint64_t since = w->index, before = 0;
 
     do { /* Read the events page by page, newest first. */
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         struct call call;
 
         call_init(&call, "events.list", false);
@@ -93,7 +93,6 @@ void failure_watch_update(struct failure_watch *w, struct routine *r)
         if (count > 0 && before == 0)
             w->index = value_number(&page->items[count - 1], "index");
         before = count == EVENTS_LIMIT_MAX ? value_number(&page->items[0], "number") : 0;
-        arena_release(&a);
     } while (before != 0);
 }
 
@@ -121,14 +120,13 @@ static bool check_group_is_usable(struct first_failure *f, struct arena *a,
 void failure_watch_await_usable(struct failure_watch *w, struct routine *r)
 {
     for (uint32_t i = 0; i < w->watched->len && r->halt.reason == NULL;) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const char *name = value_text(&w->watched->items[i], "name");
 
         if (check_group_is_usable(&w->of[i], r->arena, routine_read_group(r, name, &a)))
             i++;
         else
             routine_sleep(r, ROUTINE_POLL_MS);
-        arena_release(&a);
     }
 }
 

@@ -60,11 +60,9 @@ bool hand_over_probe_all_nodes(struct hand_over *h, bool pacemaker_blocks)
 
 struct value hand_over_find_probe(const struct hand_over *h, const char *resource, const char *node)
 {
-    struct arena a = {0};
-    struct value probe = tree_find_sorted(&h->probes, make_probe_map_key(&a, resource, node));
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    arena_release(&a);
-    return probe;
+    return tree_find_sorted(&h->probes, make_probe_map_key(&a, resource, node));
 }
 
 void hand_over_add_blocker(struct hand_over *h, const char *format, ...)

@@ -95,14 +95,13 @@ static struct setback await_health_check(struct routine *r, struct action *resta
     bool lasts = true;
 
     for (bool waits = true; waits && lasts && routine_sleep(r, ROUTINE_POLL_MS);) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const struct value *now = routine_read(r, "resource.get", restart->name, &a);
 
         lasts = now == NULL || (field_equals(now, "state", "Online") &&
                                 value_number(now, "since_ms") == value_number(started, "since_ms"));
         waits = value_is_true(now, "awaits_check");
         print_wait_reason(r, restart, now);
-        arena_release(&a);
     }
     return (struct setback){
         lasts ? NULL : "not-recovered",
@@ -128,7 +127,7 @@ static struct setback restart_clone_instance(struct routine *r, const struct val
         return health;
     uint64_t end_ms = clock_boot_ms() + SCORE_WAIT_MS;
     for (bool waits = true; waits && fault == NULL && routine_sleep(r, ROUTINE_POLL_MS);) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const struct value now = read_clone_roles(r, resource, &a);
 
         waits = redundancy_score(&now) < redundancy_score(&before);
@@ -139,7 +138,6 @@ static struct setback restart_clone_instance(struct routine *r, const struct val
             !instance_has_role(&now, copy, "promoted"))
             fault =
                 arena_printf(r->arena, "another instance was promoted while %s restarted", copy);
-        arena_release(&a);
     }
     return (struct setback){fault != NULL ? "not-recovered" : NULL, fault, ERROR_RESOURCE_FAILED};
 }

@@ -103,7 +103,7 @@ const struct value *routine_read(struct routine *r, const char *method, const ch
 
 bool action_begin(struct routine *r, struct action *action)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call call;
 
     if (!routine_sleep(r, 0))
@@ -117,7 +117,6 @@ bool action_begin(struct routine *r, struct action *action)
         call_true(&call, "drain");
     action->index = value_number(routine_call(r, &call, &a, &action->setback), "index");
     action->begun_ms = clock_boot_ms();
-    arena_release(&a);
     return action->index != 0;
 }
 
@@ -196,12 +195,11 @@ bool action_await(struct routine *r, struct action *action)
 
     action->setback = (struct setback){0};
     for (unsigned ms = 0; !over && routine_sleep(r, ms); ms = ROUTINE_POLL_MS) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         over = action_poll_is_finished(r, action, &a);
         if (!over && action->notice != NULL)
             print_wait_reason(r, action, routine_read(r, "resource.get", action->name, &a));
-        arena_release(&a);
     }
     return r->halt.reason == NULL && action->setback.reason == NULL;
 }
@@ -252,7 +250,7 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
     /* A group found running may stop again with its provider, so loop until all run in one pass. */
     for (uint32_t i = 0, passed = 0;
          passed < before->len && idle_ms < ROUTINE_PATIENCE_MS && r->halt.reason == NULL;) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const struct value *was = &before->items[i];
         const struct value *group = routine_read_group(r, value_text(was, "name"), &a);
 
@@ -267,6 +265,5 @@ void routine_await_groups(struct routine *r, const struct value *before, bool sa
             passed++;
             i = (i + 1) % before->len;
         }
-        arena_release(&a);
     }
 }

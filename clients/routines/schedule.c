@@ -172,7 +172,7 @@ static int compare_calls(const void *left, const void *right)
 static void await_scheduled_call(struct schedule *s, struct scheduled_call *call, const char *done)
 {
     struct scheduled_group *g = call->group;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (call->action.index != 0)
         action_await(&s->routine, &call->action);
@@ -186,7 +186,6 @@ static void await_scheduled_call(struct schedule *s, struct scheduled_call *call
         routine_print(&s->routine, "  group %s %s", g->name, done);
     else
         routine_print(&s->routine, "  group %s %s on %s", g->name, done, owner);
-    arena_release(&a);
 }
 
 static void begin_batch(struct schedule *s, schedule_begin *begin, unsigned first, unsigned end)

@@ -46,7 +46,7 @@ static void publish_server_info_if_requested(const struct web *web, struct arena
 {
     const struct value *read =
         TREE_OF(TREE_PAIR("key", tree_text(WEB_SERVERS_KEY)), TREE_PAIR("stale", tree_bool(true)));
-    struct bytes answer = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes answer = BYTES_INIT;
     struct value steps = TREE_ARRAY;
     const struct value *key;
     const char *message;
@@ -63,7 +63,6 @@ static void publish_server_info_if_requested(const struct web *web, struct arena
         daemon_link_call(web->link, NULL, "registry.write", TREE_OF(TREE_PAIR("steps", steps)),
                          CALL_MS, a, NULL, &message);
     }
-    bytes_release(&answer);
 }
 
 void *announce_thread_main(void *data)
@@ -73,13 +72,12 @@ void *announce_thread_main(void *data)
     uint64_t next_ms = 0;
 
     while (change_feed_wait(web->changes, POLL_MS, &now)) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         if (!now.quorum || clock_boot_ms() < next_ms)
             continue;
         next_ms = clock_boot_ms() + POLL_MS / 2;
         publish_server_info_if_requested(web, &a);
-        arena_release(&a);
     }
     return NULL;
 }

@@ -81,7 +81,7 @@ static bool wait_for_next_notification(void *state, struct bytes *out)
     const struct value *params = &TREE_MAP;
     const char *method = "alive";
     struct msgpack_sink m;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (f->response.len > 0) {
         bytes_append(out, f->response.data, f->response.len);
@@ -97,7 +97,6 @@ static bool wait_for_next_notification(void *state, struct bytes *out)
     sink_uint(&m.sink, FRAME_NOTIFICATION);
     sink_str(&m.sink, method);
     sink_value(&m.sink, params);
-    arena_release(&a);
     return (code == 0 || code == ERROR_TIMEOUT) &&
            change_feed_wait(f->changes, 0, &(struct change){0});
 }

@@ -28,12 +28,11 @@ static size_t unsent_bytes(const struct snapshot_chunks *p)
 static void send_next_chunk(struct snapshot_chunks *p)
 {
     size_t len = unsent_bytes(p) < SNAPSHOT_CHUNK_BYTES ? unsent_bytes(p) : SNAPSHOT_CHUNK_BYTES;
-    struct bytes params = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes params = BYTES_INIT;
 
     INVARIANT(p->unanswered < (p->sent == 0 ? 1 : SNAPSHOT_CHUNKS_UNANSWERED_MAX));
     wire_write_chunk(&p->snapshot, p->sent, len, &params);
     rpc_call(p->conn, "raft.snapshot", &params, SNAPSHOT_CHUNK_TIMEOUT_MS, on_chunk_answer, p);
-    bytes_release(&params);
     p->sent += len;
     p->unanswered++;
 }

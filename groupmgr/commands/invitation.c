@@ -139,7 +139,7 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
     }
     invitations_prune(c);
     invitation_insert(c, &i);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *role =
         i.operated.count > 0
             ? arena_printf(&a, "to operate %s", operated_groups_text(c, &i.operated).text)
@@ -147,7 +147,6 @@ uint32_t apply_invitation_create(struct cluster *c, const struct command *cmd, s
 
     access_add_event(c, CAUSE_INVITED, "%s, %s, for %s", i.name, role, text_duration(&a, valid_ms));
     operated_groups_release(&i.operated);
-    arena_release(&a);
     return 0;
 }
 

@@ -49,7 +49,7 @@ uint32_t key_endorsement_append(struct bytes *chain, const struct voucher *v,
                                 const struct tls_key *signer)
 {
     uint8_t statement[STATEMENT_BYTES] = {FORMAT}, length[LENGTH_BYTES];
-    struct bytes signature = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes signature = BYTES_INIT;
     struct link links[VOUCHERS_MAX];
     int count = split_endorsement_chain(chain->data, chain->len, links);
     uint32_t code;
@@ -68,7 +68,6 @@ uint32_t key_endorsement_append(struct bytes *chain, const struct voucher *v,
     bytes_append(chain, length, sizeof length);
     bytes_append(chain, statement, sizeof statement);
     bytes_append(chain, signature.data, signature.len);
-    bytes_release(&signature);
     return ERROR_SUCCESS;
 }
 

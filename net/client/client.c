@@ -224,7 +224,7 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
 {
     uint64_t deadline_ms = clock_boot_ms() + timeout_ms;
     const struct value *result = NULL;
-    struct bytes frame = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes frame = BYTES_INIT;
     const char *message = "";
     const char **message_at = ret_message != NULL ? ret_message : &message;
     uint32_t code = ERROR_SUCCESS;
@@ -236,12 +236,10 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
         return client_break(c, rc, a, message_at);
     call_encode(&frame, ++c->call_id, method, params);
     if (frame.len > NODE_FRAME_MAX) {
-        bytes_release(&frame);
         *message_at = "the request exceeds the limit of 4 MiB";
         return ERROR_INVALID_PARAMETER;
     }
     rc = client_stream_send(c->stream, &frame, deadline_ms);
-    bytes_release(&frame);
     if (rc == 0)
         rc = response_wait(c, deadline_ms, a, &code, &result, message_at);
     if (rc != 0)

@@ -141,7 +141,7 @@ static uint32_t connect_tcp(const struct address *address, uint64_t deadline_ms,
 uint32_t client_connect(const struct address *address, uint64_t deadline_ms, int *ret_fd,
                         char **ret_why)
 {
-    struct bytes why = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes why = BYTES_INIT;
     char text[300];
     uint32_t code;
 
@@ -153,6 +153,5 @@ uint32_t client_connect(const struct address *address, uint64_t deadline_ms, int
         *ret_why =
             xasprintf("cannot connect to %s: %.*s", address_format(address, text, sizeof text),
                       (int)why.len, why.data == NULL ? "" : (const char *)why.data);
-    bytes_release(&why);
     return code;
 }

@@ -13,7 +13,7 @@ uint32_t enroll_connect(const struct address *address, struct tls_key *key,
     const char *fault = NULL;
     struct client *client;
     struct message m;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     char where[300];
     uint32_t code = client_open_tls(address, key, CONNECT_MS, &client, ret_why);
 
@@ -33,6 +33,5 @@ uint32_t enroll_connect(const struct address *address, struct tls_key *key,
         client_close(client);
     }
     message_release(&m);
-    arena_release(&a);
     return code;
 }

@@ -137,7 +137,7 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
 {
     struct address_list addresses;
     const struct login *l = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = find_login(&a, name, &l, ret_why);
 
     if (code == 0) {
@@ -151,7 +151,6 @@ uint32_t login_choose(const char *name, struct login_choice *ret_choice,
             *ret_addresses = addresses;
         }
     }
-    arena_release(&a);
     return code;
 }
 
@@ -289,7 +288,7 @@ static uint32_t save_login(struct login *l, const struct tls_key *key, const str
 uint32_t login_save(const char *dir_path, const struct tls_key *key, const struct address *address,
                     const struct key_id *shown, const struct value *answer, char **ret_text)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct login *l = login_new(&a, dir_path != NULL ? dir_path : "");
     uint32_t code = ERROR_INVALID_DATA;
     const char *user;
@@ -304,6 +303,5 @@ uint32_t login_save(const char *dir_path, const struct tls_key *key, const struc
     } else {
         *ret_text = xstrdup("the node did not send the keys of the cluster's nodes");
     }
-    arena_release(&a);
     return code;
 }

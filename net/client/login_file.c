@@ -308,21 +308,20 @@ static void unlock_directory(int fd)
 
 int login_write(const struct login *l)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     int fd = lock_directory(l->folder), rc;
 
     if (fd < 0)
         return errno;
     format_nodes_file(l, &text);
     rc = replace_file(l, &text);
-    bytes_release(&text);
     unlock_directory(fd);
     return rc;
 }
 
 void login_update(const struct login *l, const char *address, const struct value *answer)
 {
-    struct bytes before = BYTES_INIT, after = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes before = BYTES_INIT, after = BYTES_INIT;
     int fd = access(l->folder, W_OK) == 0 ? lock_directory(l->folder) : -1;
     struct login *now = fd >= 0 ? login_read(l->arena, l->folder) : NULL;
 
@@ -337,8 +336,6 @@ void login_update(const struct login *l, const char *address, const struct value
             utimensat(AT_FDCWD, login_file_path(l, "nodes"), NULL, 0) != 0)
             replace_file(now, &after);
     }
-    bytes_release(&before);
-    bytes_release(&after);
     if (fd >= 0)
         unlock_directory(fd);
 }

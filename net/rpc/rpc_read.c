@@ -81,13 +81,12 @@ static const char *message_dispatch(struct rpc_conn *c, const struct value *mess
 
 static void frame_dispatch(struct rpc_conn *c, const uint8_t *frame, size_t len)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *message;
     const char *wrong = "not MessagePack";
 
     if (msgpack_read(frame, len, &a, &message) == ERROR_SUCCESS)
         wrong = message_dispatch(c, message, len);
-    arena_release(&a);
     if (wrong != NULL)
         rpc_fault(c, "sent an invalid message: %s", wrong);
     else if (c->state == RPC_OPEN)

@@ -156,7 +156,7 @@ static uint32_t file_save(const char *path, mode_t mode, const uint8_t *data, si
 
 uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, char **ret_why)
 {
-    struct bytes chain = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes chain = BYTES_INIT;
     gnutls_datum_t secret = {0}, pem;
     uint32_t code = ERROR_INTERNAL_ERROR;
     int rc = gnutls_x509_privkey_export2_pkcs8(k->secret, GNUTLS_X509_FMT_PEM, NULL,
@@ -178,6 +178,5 @@ uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, ch
     if (secret.data != NULL)
         explicit_bzero(secret.data, secret.size);
     gnutls_free(secret.data);
-    bytes_release(&chain);
     return code;
 }

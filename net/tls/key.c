@@ -264,7 +264,7 @@ static gnutls_datum_t prefix_data_for_signing(struct bytes *message, const void 
 
 uint32_t tls_sign(const struct tls_key *k, const void *data, size_t len, struct bytes *signature)
 {
-    struct bytes buffer = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes buffer = BYTES_INIT;
     gnutls_datum_t message = prefix_data_for_signing(&buffer, data, len), der = {0}, made = {0};
     int rc = gnutls_pubkey_export2(k->public_key, GNUTLS_X509_FMT_DER, &der);
 
@@ -280,7 +280,6 @@ uint32_t tls_sign(const struct tls_key *k, const void *data, size_t len, struct 
     }
     gnutls_free(made.data);
     gnutls_free(der.data);
-    bytes_release(&buffer);
     return rc < 0 ? ERROR_INTERNAL_ERROR : ERROR_SUCCESS;
 }
 
@@ -288,7 +287,7 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
                 struct key_id *ret_signer)
 {
     uint8_t *at = (uint8_t *)signature; /* GnuTLS only reads the data, but its API lacks const. */
-    struct bytes buffer = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes buffer = BYTES_INIT;
     gnutls_datum_t der, made, message;
     gnutls_pubkey_t key;
     bool valid;
@@ -305,7 +304,6 @@ bool tls_verify(const void *data, size_t len, const void *signature, size_t sign
         tls_key_is_cheap_to_verify(key) &&
         gnutls_pubkey_verify_data2(key, choose_signature_algorithm(key), 0, &message, &made) >= 0 &&
         tls_public_key_id(key, ret_signer) >= 0;
-    bytes_release(&buffer);
     gnutls_pubkey_deinit(key);
     return valid;
 }

@@ -63,7 +63,7 @@ int tunnel_dial(const char *address, const char *method, const struct bytes *par
     struct address parsed;
     struct addrinfo *to =
         address_parse(address, 0, &parsed) == 0 ? socket_literal(parsed.host, parsed.port) : NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *why;
 
     if (to == NULL) {
@@ -84,7 +84,6 @@ int tunnel_dial(const char *address, const char *method, const struct bytes *par
             close(fd);
         fd = -1;
     }
-    arena_release(&a);
     freeaddrinfo(to);
     return fd;
 }

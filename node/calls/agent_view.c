@@ -207,7 +207,7 @@ static void write_clone_and_instances(const struct cluster *c, const struct reso
                                       struct sink *s)
 {
     const struct group *set = original->group;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value properties = make_property_map(NULL, original, &a);
 
     sink_kv_uint(s, "epoch", cluster_epoch(c));
@@ -219,7 +219,6 @@ static void write_clone_and_instances(const struct cluster *c, const struct reso
     sink_kv_array(s, "copies", set->member_count);
     for (unsigned i = 0; i < set->member_count; i++)
         write_clone_instance(c, clone_instance_in_member(original, set->members[i]), &a, s);
-    arena_release(&a);
 }
 
 static void reply_with_agent_view(const struct request *r, const struct view *v)

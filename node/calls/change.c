@@ -98,7 +98,7 @@ static const char *release_behind_refusal(const struct submitted *p, const struc
 /* COMPAT(e6146c99): clients find the group at the end of the message, so blockers go first. */
 static void answer_refusal(const struct submitted *p, const struct reply *reply)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *message = reply->detail[0] != '\0' ? reply->detail : NULL;
     const struct reason reason = reason_of_error(reply->code, message);
     const struct cluster *c = replica_cluster(p->api->config.replica);
@@ -112,7 +112,6 @@ static void answer_refusal(const struct submitted *p, const struct reply *reply)
         message = arena_printf(&a, "%s: %s", blockers, reply->detail);
     rpc_reply_explained(p->request, reply->code, released != NULL ? released : message,
                         describe_lock_behind_refusal(c, reply, &a));
-    arena_release(&a);
 }
 
 static void keep_reply(struct submitted *p, const struct reply *reply)
@@ -126,12 +125,11 @@ static void keep_reply(struct submitted *p, const struct reply *reply)
 static bool lacks_lock(const struct submitted *p, const struct reply *reply)
 {
     const struct cluster *c = replica_cluster(p->api->config.replica);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool lacks = reply->code == ERROR_CLUSTER_RESOURCE_LOCKED_STATUS
                      ? describe_lock_behind_refusal(c, reply, &a) == NULL
                      : has_lost_lock(p, reply) && release_behind_refusal(p, reply, &a) == NULL;
 
-    arena_release(&a);
     return lacks && !p->api->closing;
 }
 

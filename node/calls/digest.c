@@ -123,11 +123,10 @@ static void on_digest_done(uv_work_t *work, int status)
 /* Digest the state in this process, since there is no memory to fork another process. */
 static void digest_without_fork(struct digest_query *q, struct replica *replica)
 {
-    struct bytes out = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     write_digest(&out, replica);
     memcpy(&q->bytes, out.data, sizeof q->bytes);
-    bytes_release(&out);
     reply_with_digest(q);
 }
 

@@ -54,7 +54,7 @@ static void send_retained_events(struct connection *c, uint64_t since)
     const struct view v = api_view(c->api, replica_cluster(c->api->config.replica));
     uint64_t total = cluster_event_total(v.cluster);
     uint64_t first = total > EVENTS_AT_ONCE_MAX ? total - EVENTS_AT_ONCE_MAX + 1 : 1;
-    struct bytes params = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes params = BYTES_INIT;
 
     for (uint64_t number = first; number <= total; number++) {
         const struct event *e = view_kept_event(&v, number);
@@ -63,7 +63,6 @@ static void send_retained_events(struct connection *c, uint64_t since)
         if (e != NULL && e->index > since)
             send_event(c, e, number, &params);
     }
-    bytes_release(&params);
 }
 
 /* Subscribe the caller to events, after sending the past events that `since` or `after` selects. */
@@ -143,7 +142,8 @@ encode_changes_once(uint64_t number, const struct registry_steps *changes, struc
 static void send_registry_changes(struct api *a, const struct registry_steps *changes)
 {
     uint64_t number = cluster_registry_change_count(replica_cluster(a->config.replica));
-    struct bytes whole = BYTES_INIT, missed = BYTES_INIT; /* Encoded once for all followers. */
+    /* Both are encoded once for all followers. */
+    [[gnu::cleanup(bytes_release)]] struct bytes whole = BYTES_INIT, missed = BYTES_INIT;
 
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {
         next = c->next_follower;
@@ -155,8 +155,6 @@ static void send_registry_changes(struct api *a, const struct registry_steps *ch
         c->last_change = number;
         rpc_notify(c->rpc, "registry", params);
     }
-    bytes_release(&whole);
-    bytes_release(&missed);
 }
 
 static void send_event_to_followers(struct api *a, const struct event *e, uint64_t number)

@@ -120,7 +120,7 @@ static bool refuse_for_pair(const struct api *a, struct rpc_request *r)
 {
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     const struct pair p = view_get_pair(&v);
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
 
     if (!p.votes || p.is_bystander || peer_can_go_on_alone(a))
         return false;
@@ -129,7 +129,6 @@ static bool refuse_for_pair(const struct api *a, struct rpc_request *r)
                                  "the reset would lose quorum, because %s: see `holdfast cluster "
                                  "status`, or reset the node anyway with --force",
                                  pair_forecast(&p, &p.status.peer, &arena)));
-    arena_release(&arena);
     return true;
 }
 

@@ -189,7 +189,7 @@ static void listing_refuse(struct listing *l, uint32_t code, const char *message
 
 static void listing_reply(struct listing *l, bool whole)
 {
-    struct bytes result = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
     char next[64];
 
@@ -206,7 +206,6 @@ static void listing_reply(struct listing *l, bool whole)
         sink_kv_str(&m.sink, "next", whole ? NULL : next);
     }
     rpc_reply(l->request, &result);
-    bytes_release(&result);
     listing_free(l);
 }
 

@@ -194,10 +194,9 @@ static void write_cluster_metrics(const struct api *a, const struct view *v, str
  * its move is queued is no reason for an alert. */
 static bool group_is_in_desired_state(const struct view *v, const struct group *g)
 {
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     enum sign sign = get_group_status_badge(v, g, true, &arena).sign;
 
-    arena_release(&arena);
     if (crash_loop_is_outage(g, clock_wall_ms()) ||
         find_primary_with_waiting_commits(v->cluster, g) != NULL)
         return false;

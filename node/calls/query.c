@@ -265,7 +265,7 @@ static void query_finish(uint32_t code, void *data)
     query_fn *answer = get_call_handlers(q->method)->answer;
     view_fn *view = get_call_handlers(q->method)->view;
     struct view v = api_view(q->api, replica_cluster(q->api->config.replica));
-    struct bytes result = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
     char message[READ_FAILURE_BYTES];
 
@@ -312,7 +312,6 @@ static void query_finish(uint32_t code, void *data)
                      q->name[0] != '\0' ? ": " : "", q->name);
         rpc_reply_error(q->request, code, message);
     }
-    bytes_release(&result);
     free(q);
 }
 

@@ -84,7 +84,7 @@ static void add_tiebreaker(const struct api *a, struct survey *s, struct arena *
 static void surveyed(struct survey *s, uint32_t code, const char *why, void *data)
 {
     struct recovering *c = data;
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
 
     if (code == 0)
         add_tiebreaker(c->api, s, &arena);
@@ -95,7 +95,6 @@ static void surveyed(struct survey *s, uint32_t code, const char *why, void *dat
     else
         show(c, s);
     survey_free(s);
-    arena_release(&arena);
     free(c);
 }
 

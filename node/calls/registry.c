@@ -241,7 +241,7 @@ struct pending_read {
 static void reply_to_read(const struct request *r, answer_fn *answer, uint32_t code)
 {
     const struct cluster *c = replica_cluster(r->api->config.replica);
-    struct bytes result = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
     struct reply why = {0};
     char message[READ_FAILURE_BYTES];
@@ -260,7 +260,6 @@ static void reply_to_read(const struct request *r, answer_fn *answer, uint32_t c
         rpc_reply(r->rpc, &result);
     else
         rpc_reply_error(r->rpc, code, message[0] != '\0' ? message : NULL);
-    bytes_release(&result);
 }
 
 static void resume_registry_read(void *data)

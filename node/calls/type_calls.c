@@ -75,7 +75,7 @@ void serve_type_get(const struct request *r)
     const char *name = get_required_string_param(r, "name"),
                *spelling = canonical_type_name(api_cluster(r->api), name);
     const struct type *t = type_find(name);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct type *kept =
         spelling != NULL ? load_agent_type_from_state(api_cluster(r->api), spelling, &a) : NULL;
 
@@ -91,7 +91,6 @@ void serve_type_get(const struct request *r)
             "too many requests for type metadata are pending on this node: try again later");
     else
         type_search(r->api, name, search_timeout_ms(r), on_type_found_for_get, deferred_new(r));
-    arena_release(&a);
 }
 
 /* ------------------------------------------------ resource.create, resource.set */

@@ -63,7 +63,7 @@ static void record_type_metadata(struct searched_node *n, struct blob descriptio
 {
     struct search *s = n->search;
     const struct node *node = cluster_node(replica_cluster(s->api->config.replica), n->id);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     n->state = EXCLUDED;
     if (why == NULL && parse_agent_type_metadata(s->name, description, &a) != NULL)
@@ -71,7 +71,6 @@ static void record_type_metadata(struct searched_node *n, struct blob descriptio
     else
         snprintf(s->why, sizeof s->why, "on %s, %.300s", node != NULL ? node->name : "this node",
                  why != NULL ? why : "the type's metadata cannot be read");
-    arena_release(&a);
     inquiry_poll_soon(&s->inquiry);
 }
 

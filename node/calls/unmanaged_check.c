@@ -180,7 +180,7 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 static void search_own_node(struct call_search *k)
 {
     const struct value *params = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     k->has_asked_self = true;
     inquiry_ref(&k->inquiry);
@@ -188,7 +188,6 @@ static void search_own_node(struct call_search *k)
     if (!probes_find_unmanaged(k->call->request.api->config.probes, value_get(params, "resources"),
                                on_local_search_done, k))
         inquiry_unref(&k->inquiry);
-    arena_release(&a);
 }
 
 static bool ask_nodes(void *data)

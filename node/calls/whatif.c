@@ -247,12 +247,11 @@ static bool only_moves_groups(const struct whatif *w)
 
 static void forecast_tiebreaker(struct whatif *w, const struct view *v)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *text = quorum_forecast_tiebreaker(v, w->down, &a);
 
     w->needs_confirmation = quorum_needs_confirmation(v, w->down);
     snprintf(w->tiebreaker, sizeof w->tiebreaker, "%s", text != NULL ? text : "");
-    arena_release(&a);
 }
 
 static void start_simulation(const struct root_inputs *examined, void *data)

@@ -134,7 +134,7 @@ static void write_step_replies(const struct whatif *w, const struct reply *repli
                                struct sink *s)
 {
     const struct cluster *c = w->view.cluster;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_kv_array(s, "replies", count);
     for (unsigned i = 0; i < count; i++) {
@@ -154,7 +154,6 @@ static void write_step_replies(const struct whatif *w, const struct reply *repli
         reason_write(&reason, s);
         sink_end(s);
     }
-    arena_release(&a);
 }
 
 /* Explain why a drain has left the group `g` on its node; NULL: the group was not left. A lock that
@@ -205,7 +204,7 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     const struct node *is = w->quorum ? cluster_node(c, g->owner) : NULL;
     const struct node_loss *loss =
         b != NULL ? prediction_find_node_loss(&w->prediction, b->owner) : NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map(s, 18);
     sink_kv_str(s, "name", g->name);
@@ -232,7 +231,6 @@ static void write_group(const struct whatif *w, const struct group *g, const str
     sink_kv_bool(s, "ends_maintenance", b != NULL && b->ends_maintenance);
     sink_kv_bool(s, "interrupts_maintenance",
                  b != NULL && b->interrupts_maintenance && !b->ends_maintenance);
-    arena_release(&a);
 }
 
 /* Return whether the dry run affects `g`. A loss of quorum affects all groups that would run. */
@@ -284,7 +282,7 @@ static void record_disk_protection_of_failed_nodes(struct whatif *w)
 static void write_predicted_fencing(const struct whatif *w, struct sink *s)
 {
     const struct prediction *p = &w->prediction;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_kv_array_begin(s, "fencing");
     for (unsigned i = 0; i < p->loss_count; i++) {
@@ -298,7 +296,6 @@ static void write_predicted_fencing(const struct whatif *w, struct sink *s)
         sink_kv_str(s, "text", text);
     }
     sink_end(s);
-    arena_release(&a);
 }
 
 /* Return whether the dry run starts `g` on another node, so that `one` bears on the result. */
@@ -328,7 +325,7 @@ static bool reservation_concerns_result(const struct whatif *w, const struct res
 static void write_reservation(const struct whatif *w, struct sink *s)
 {
     const struct reservation *first = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     unsigned count = 0;
 
     for (unsigned i = 0; w->quorum && i < w->reservations.count; i++)
@@ -336,13 +333,12 @@ static void write_reservation(const struct whatif *w, struct sink *s)
             first = &w->reservations.items[i];
     if (first != NULL)
         sink_kv_str(s, "reservation", reservation_describe(first, count, &a));
-    arena_release(&a);
 }
 
 static void write_doubts(const struct whatif *w, struct sink *s)
 {
     const struct prediction *p = &w->prediction;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_kv_array_begin(s, "doubts");
     if (p->loss_count == 1 && p->losses[0].cut_off != NULL) {
@@ -355,13 +351,12 @@ static void write_doubts(const struct whatif *w, struct sink *s)
                         p->losses[0].cut_off));
     }
     sink_end(s);
-    arena_release(&a);
 }
 
 static void write_encoded_array(struct msgpack_sink *m, const char *key, const struct bytes *items,
                                 uint32_t count)
 {
-    struct bytes array = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes array = BYTES_INIT;
     struct msgpack_sink header;
 
     msgpack_sink_init(&header, &array);
@@ -369,7 +364,6 @@ static void write_encoded_array(struct msgpack_sink *m, const char *key, const s
     bytes_append(&array, items->data, items->len);
     sink_str(&m->sink, key);
     msgpack_sink_encoded(m, array.data, array.len);
-    bytes_release(&array);
 }
 
 static void write_dry_run_result(struct whatif *w, const struct rehearsal_result *result,
@@ -504,7 +498,7 @@ static void simulate_without_steps(struct whatif *w, struct cluster *copy)
 
 static struct cluster *load_state_for_dry_run(struct whatif *w)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct cluster *copy = NULL;
     const struct value *v = state_copy_decode(&w->state, &a);
 
@@ -518,7 +512,6 @@ static struct cluster *load_state_for_dry_run(struct whatif *w)
         if (cluster_read(v, &copy) != 0)
             copy = NULL;
     }
-    arena_release(&a);
     state_copy_release(&w->state);
     return copy;
 }
@@ -526,7 +519,7 @@ static struct cluster *load_state_for_dry_run(struct whatif *w)
 void whatif_simulate(uv_work_t *work)
 {
     struct whatif *w = work->data;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct script script;
     struct cluster *copy = load_state_for_dry_run(w);
 
@@ -542,6 +535,5 @@ void whatif_simulate(uv_work_t *work)
         struct rehearsal_result result = simulate_dry_run_steps(w, copy, &script);
         write_dry_run_result(w, &result, script.replies, script.list->len, index, began_ms);
     }
-    arena_release(&a);
     cluster_free(copy);
 }

@@ -35,7 +35,7 @@ static bool needs_summary(const struct resource *r)
 
 static void write_guest(const struct resource *r, uint32_t self, struct sink *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value properties = make_property_map(NULL, r, &a);
 
     sink_map(s, 5);
@@ -44,7 +44,6 @@ static void write_guest(const struct resource *r, uint32_t self, struct sink *s)
     sink_kv_str(s, "uri", type_get_text(type_find(r->type), &properties, "Uri", &a));
     sink_kv_bool(s, "is_owner", r->group->owner == self);
     sink_kv_bool(s, "runs_here", r->group->owner == self && r->state == RESOURCE_ONLINE);
-    arena_release(&a);
 }
 
 /* Returns the number of guests. */
@@ -103,7 +102,7 @@ struct summaries_run *summaries_start(const struct standby_config *config, bool 
     const struct node *self = cluster_node(c, config->self);
     struct summaries_run *run = NULL;
     struct bytes input = BYTES_INIT;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *driver =
         self != NULL && !self->witness && write_input(c, self, is_periodic, &input) > 0
             ? driver_program(type_find(GUEST_TYPE)->driver, &a)
@@ -125,7 +124,6 @@ struct summaries_run *summaries_start(const struct standby_config *config, bool 
     } else {
         bytes_release(&input);
     }
-    arena_release(&a);
     return run;
 }
 

@@ -171,7 +171,7 @@ static const struct resource *find_resource_using_port(const struct cluster *c, 
 struct port_conflict find_port_conflict(const struct cluster *c, uint32_t self,
                                         const struct resource *r, const struct type *t)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct ports l = list_resource_ports(r, t, &a);
     const struct port *p = l.items,
                       *end = p + (resource_runs_on_this_machine(c, self, r) ? 0 : l.count);
@@ -184,6 +184,5 @@ struct port_conflict find_port_conflict(const struct cluster *c, uint32_t self,
     if (p < end && (user == NULL || resource_definition(user) != resource_definition(r)))
         found = (struct port_conflict){p->property, p->number, user,
                                        user != NULL || strncmp(p->property, "Check", 5) == 0};
-    arena_release(&a);
     return found;
 }

@@ -228,7 +228,7 @@ static const char *describe_port_conflict(const struct standby *s, const struct 
 
 static void record_answer(struct checked_resource *j, const struct resource *r, const char *lack)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (j->is_deep) {
         /* The first failure may come from a file that is just being installed. */
@@ -246,7 +246,6 @@ static void record_answer(struct checked_resource *j, const struct resource *r, 
             : "";
 
     record_standby_check_result(j, r, conflict[0] != '\0' ? conflict : lack);
-    arena_release(&a);
 }
 
 /* `lack` is the deep check's result, after any comparison with the owner. */
@@ -291,7 +290,7 @@ static void on_compared(const char *lack, void *data)
 static void finish_deep_check(struct checked_resource *j, const struct resource *r,
                               const char *answer, const char *seen)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *lack = drop_doubts(answer, &a);
     uint64_t tested = observations_find_value(seen, CONFIG_TEST_OUTCOME);
 
@@ -304,7 +303,6 @@ static void finish_deep_check(struct checked_resource *j, const struct resource 
         standby_compare_with_owner(j->standby, r, seen, &j->compared, on_compared, j);
     else
         record_answer(j, r, lack);
-    arena_release(&a);
 }
 
 static void on_standby_check_done(const char *lack, const struct disk_report *disk, void *data)
@@ -553,7 +551,7 @@ static void start_check(struct checked_resource *j, const struct cluster *c)
     j->checked_ms = uv_now(s->config.loop);
     j->has_blocked_start |= must_block_manual_unit_start(r, s->config.self);
     j->disk = disk_settings_for_next_start(c, r);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *lack = find_missing_type_or_setting(&s->config, r, &a);
     j->deep_ms = j->deep_ms != 0 ? j->deep_ms : j->checked_ms;
     if (lack == NULL && !standby_check_has_program(r)) {
@@ -570,7 +568,6 @@ static void start_check(struct checked_resource *j, const struct cluster *c)
     } else if (j->needed) {
         record_standby_check_result(j, r, lack);
     }
-    arena_release(&a);
 }
 
 /* Continue visiting the groups for due checks. If the next group was deleted, start over. */

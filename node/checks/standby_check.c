@@ -246,7 +246,7 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
 {
     const struct disk_order disk = disk_settings_for_next_start(c, r);
     bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_DEEP || depth == STANDBY_PROBE;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map_begin(s);
     sink_kv_bool(s, "probe", depth == STANDBY_PROBE);
@@ -278,7 +278,6 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     if (depth == STANDBY_RUNNING_XML)
         sink_kv_str(s, "task", "running-xml");
     sink_end(s);
-    arena_release(&a);
 }
 
 void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s)
@@ -380,7 +379,7 @@ static void run_program(struct standby_check *k, const struct value *question,
                         void (*on_exit)(int end, void *data))
 {
     const struct type *t = type_find(value_text_or(question, "type", NAME_BYTES_MAX, ""));
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
     char *program = arena_printf(&a, "%s", driver != NULL ? driver : k->config.file->monitor);
     bool is_take_over = value_is_str(value_get(question, "task"), STANDBY_TASK_TAKE_OVER);
@@ -399,7 +398,6 @@ static void run_program(struct standby_check *k, const struct value *question,
     k->len_max = value_get(question, "task") != NULL ? RUNNING_XML_BYTES_MAX : OUTPUT_BYTES_MAX;
     k->output = xcalloc(1, k->len_max + 1);
     subprocess_start(k->config.loop, &plan, &k->process);
-    arena_release(&a);
 }
 
 /* ------------------------------------------ the second check of a running guest */
@@ -436,12 +434,11 @@ static void on_running_xml(uint32_t code, const char *, const struct value *resu
     struct bytes first = k->question;
     const struct value *question;
     const char *xml;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct msgpack_sink m;
 
     if (code != 0 || k->is_killed || !value_get_str(result, "xml", RUNNING_XML_BYTES_MAX, &xml) ||
         msgpack_read(first.data, first.len, &a, &question) != 0) {
-        arena_release(&a);
         finish_without_guest(k);
         return;
     }
@@ -452,7 +449,6 @@ static void on_running_xml(uint32_t code, const char *, const struct value *resu
     sink_kv_str(&m.sink, "running_xml", xml);
     sink_end(&m.sink);
     run_program(k, question, on_guest_check_exit);
-    arena_release(&a);
     bytes_release(&first);
 }
 
@@ -542,7 +538,7 @@ struct standby_check *standby_check_start(const struct standby_config *config,
                                           standby_check_done done, void *data)
 {
     const struct value empty = {.type = VALUE_MAP}; /* Fallback input; makes the check fail. */
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct message m;
 
     write_check_input(replica_cluster(config->replica), r, depth, config->self,
@@ -553,7 +549,6 @@ struct standby_check *standby_check_start(const struct standby_config *config,
 
     k->resource = r->id;
     k->guest_owner = needs_second_check(r, depth, config->self) ? r->group->owner : 0;
-    arena_release(&a);
     return k;
 }
 

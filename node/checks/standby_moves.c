@@ -81,7 +81,7 @@ void standby_serve_move_check(struct standby *s, const struct value *params,
                               struct rpc_request *request)
 {
     const struct resource *r = find_named_resource(s, params);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (r == NULL) {
         rpc_reply_error(request, ERROR_RESOURCE_NOT_FOUND, NULL);
@@ -96,7 +96,6 @@ void standby_serve_move_check(struct standby *s, const struct value *params,
                            value_is_true(params, "keeps_memory") ? STANDBY_BEFORE_RESUME
                                                                  : STANDBY_BEFORE_START,
                            on_target_checked);
-    arena_release(&a);
 }
 
 static void on_running_xml_printed(const char *lack, const struct disk_report *, void *data)

@@ -103,7 +103,7 @@ static void add_faults_of_loss(const struct standby *s, const struct cluster *c,
                                const struct node *n, struct check_results *l)
 {
     struct fault_report cut = evidence_against_election(&s->evidence, c, n->id), fencing;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (cut.fault != NULL)
         check_results_add(l, n->id, LOSS_CUT_OFF,
@@ -111,7 +111,6 @@ static void add_faults_of_loss(const struct standby *s, const struct cluster *c,
                                        cluster_node_name(c, cut.fault->about)));
     if (evidence_on_fencing(&s->evidence, c, n->id, &fencing) == FENCING_OUTLOOK_FAILS)
         check_results_add(l, n->id, LOSS_UNFENCED, fencing.fault->text);
-    arena_release(&a);
 }
 
 /* Add the first "unfit" finding of each node and resource for which `l` has no fault yet. */

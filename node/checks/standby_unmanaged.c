@@ -66,7 +66,7 @@ static void search_add_if_sought(struct unmanaged_search *k, const struct resour
     const struct standby_config *config = &k->standby->config;
     const struct node *self = cluster_node(replica_cluster(config->replica), config->self);
     struct sink *out = &k->msgpack.sink;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (self == NULL || !unmanaged_is_sought_on(r, self) || unmanaged_is_probed(r))
         return;
@@ -86,7 +86,6 @@ static void search_add_if_sought(struct unmanaged_search *k, const struct resour
         sink_value(out, &all.pairs[i].value);
     }
     sink_end(out);
-    arena_release(&a);
 }
 
 /* The output is in the order of the input. */

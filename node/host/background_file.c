@@ -69,12 +69,11 @@ void background_file_close(struct background_file *f)
 char *background_file_read(const char *dir, const char *name)
 {
     char *path = xasprintf("%s/%s", dir, name);
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     bool is_read = file_load(path, 0, FILE_BYTES_MAX, &all);
 
     bytes_append(&all, "", 1);
     char *text = xstrdup(is_read ? (const char *)all.data : "");
-    bytes_release(&all);
     free(path);
     return text;
 }

@@ -23,10 +23,9 @@ static struct ip_address to_ip_address(const struct given_address *given)
 bool route_gateway(const char *item, struct ip_address *ret)
 {
     struct given_route route;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool has_gateway = given_parse_route(item, &a, &route) == NULL && route.gateway.family != 0;
 
-    arena_release(&a);
     if (has_gateway)
         *ret = to_ip_address(&route.gateway);
     return has_gateway;

@@ -70,7 +70,7 @@ static bool is_free(const struct config *config, const char *name)
 static uint64_t shut_monitor(const struct config *config)
 {
     struct address address = {.is_unix = true};
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     struct message m;
     const struct value *result;
     const char *message;
@@ -89,7 +89,6 @@ static uint64_t shut_monitor(const struct config *config)
 release:
     client_close(c);
     message_release(&m);
-    arena_release(&arena);
     return incarnation;
 }
 
@@ -175,8 +174,8 @@ static void write_hello(const struct speaker *self, uint32_t to, struct bytes *o
 static bool tell(const struct speaker *self, const struct peers_file_entry *peer,
                  const char *method, const struct bytes *say)
 {
-    struct arena arena = {0};
-    struct bytes params = BYTES_INIT;
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
+    [[gnu::cleanup(bytes_release)]] struct bytes params = BYTES_INIT;
     const struct value *result;
     const char *message;
     struct client *c = connect_to(self, peer);
@@ -189,8 +188,6 @@ static bool tell(const struct speaker *self, const struct peers_file_entry *peer
         told =
             method == NULL || client_call(c, method, say, CALL_MS, &arena, &result, &message) == 0;
     client_close(c);
-    bytes_release(&params);
-    arena_release(&arena);
     return told;
 }
 

@@ -253,7 +253,7 @@ bool space_refuses(struct space *s, const uint8_t *command, size_t len, struct r
 {
     const struct cluster *c = replica_cluster(s->replica);
     struct reply low = {.code = ERROR_DISK_FULL};
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const struct value *v;
     struct command cmd;
     bool is_low = space_is_lacking(c, s->consensus, low.detail, sizeof low.detail);
@@ -264,7 +264,6 @@ bool space_refuses(struct space *s, const uint8_t *command, size_t len, struct r
                    command_read(v, &arena, &cmd) == 0 && is_call(&cmd) &&
                    !cluster_knows_call(c, cmd.client, cmd.seq) &&
                    (is_low || is_full(s, &cmd, len, ret_reply));
-    arena_release(&arena);
     if (refused && is_low)
         *ret_reply = low;
     return refused;

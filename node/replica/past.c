@@ -126,14 +126,11 @@ static bool apply(struct past *p, uint64_t stamp_ms, const struct value *v, stru
 static bool on_command(uint64_t, uint64_t stamp_ms, const uint8_t *command, size_t len, void *data)
 {
     struct past *p = data;
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const struct value *v;
-    bool more;
 
     p->unreadable = msgpack_read(command, len, &arena, &v) != 0;
-    more = !p->unreadable && apply(p, stamp_ms, v, &arena);
-    arena_release(&arena);
-    return more;
+    return !p->unreadable && apply(p, stamp_ms, v, &arena);
 }
 
 /* Report that the moment is before all that is kept, with the time in the form that `holdfast

@@ -456,7 +456,7 @@ static uint64_t origin_of(uint64_t stamp_ms, const uint8_t *command, size_t len)
 void replica_apply(struct replica *r, uint64_t, uint64_t stamp_ms, const uint8_t *command,
                    size_t len, void *request)
 {
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const struct value *v;
     uint64_t at, digest;
 
@@ -470,7 +470,6 @@ void replica_apply(struct replica *r, uint64_t, uint64_t stamp_ms, const uint8_t
         judge(r, v);
     else if (!r->by_majority && value_get_uint(v, "position", &at))
         compare_with(r, at, digest);
-    arena_release(&arena);
 }
 
 /* Digest this copy after a pulse. If that would take long now, leave it to one of the next
@@ -512,14 +511,13 @@ void replica_snapshot(const struct replica *r, struct bytes *out)
 static uint32_t decode_state(const uint8_t *state, size_t len, struct cluster **ret,
                              struct state_fault *ret_fault)
 {
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const struct value *v;
     uint32_t code = msgpack_read(state, len, &arena, &v);
 
     *ret_fault = (struct state_fault){"it is not MessagePack"};
     if (code == 0)
         code = cluster_read_with_fault(v, ret, ret_fault);
-    arena_release(&arena);
     if (code == 0 && verify_policy(*ret, ret_fault))
         ret_fault->text[0] = '\0';
     return code;

@@ -52,7 +52,7 @@ static bool send_request(const struct exchange *x)
     sink_uint(s, 1); /* The request id. */
     sink_str(s, x->request->method);
     msgpack_sink_encoded(&m.msgpack, x->request->params->data, x->request->params->len);
-    struct bytes frame = message_take_bytes(&m);
+    [[gnu::cleanup(bytes_release)]] struct bytes frame = message_take_bytes(&m);
 
     while (sent < frame.len) {
         ssize_t len = send(x->fd, frame.data + sent, frame.len - sent, MSG_NOSIGNAL);
@@ -62,15 +62,13 @@ static bool send_request(const struct exchange *x)
         else if (!wait_to_retry(x, POLLOUT))
             break;
     }
-    bool is_sent = sent == frame.len;
-    bytes_release(&frame);
-    return is_sent;
+    return sent == frame.len;
 }
 
 static const struct value *receive_response(const struct exchange *x, struct arena *a)
 {
     enum msgpack_scan_result scanned = MSGPACK_SCAN_MORE;
-    struct bytes received = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes received = BYTES_INIT;
     struct msgpack_scan scan = {0};
     const struct value *frame;
 
@@ -86,7 +84,6 @@ static const struct value *receive_response(const struct exchange *x, struct are
     }
     bool is_whole =
         scanned == MSGPACK_SCAN_DONE && msgpack_read(received.data, scan.position, a, &frame) == 0;
-    bytes_release(&received);
     return is_whole && frame->type == VALUE_ARRAY && frame->len == 4 ? frame : NULL;
 }
 

@@ -273,14 +273,12 @@ void driver_report_suspendable(enum suspend_rating rating, const char *why)
 
 bool process_file_has(pid_t pid, const char *name, const char *text)
 {
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     char path[64];
 
     snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
     file_load(path, 0, SIZE_MAX, &all);
-    bool has = all.len > 0 && memmem(all.data, all.len, text, strlen(text)) != NULL;
-    bytes_release(&all);
-    return has;
+    return all.len > 0 && memmem(all.data, all.len, text, strlen(text)) != NULL;
 }
 
 struct suspendability rate_suspension_by_file_systems(pid_t pid, struct arena *a)
@@ -627,12 +625,11 @@ static bool apply_monitor_request(struct driver *d, const struct value *order, b
 static const struct value *decode_monitor_request(const struct driver *d, uint64_t offset,
                                                   struct arena *a)
 {
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     const struct value *order;
     bool read = holds_read_request(d->holds, offset, &encoded) &&
                 msgpack_read(encoded.data, encoded.len, a, &order) == 0;
 
-    bytes_release(&encoded);
     return read ? order : NULL;
 }
 

@@ -135,11 +135,9 @@ const char *qemu_runtime_file_path(const char *uri, const char *name, const char
 
 static int open_pid_file(const char *uri, const char *name)
 {
-    struct arena a = {0};
-    int fd = open(qemu_runtime_file_path(uri, name, "pid", &a), O_RDONLY | O_CLOEXEC);
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    arena_release(&a);
-    return fd;
+    return open(qemu_runtime_file_path(uri, name, "pid", &a), O_RDONLY | O_CLOEXEC);
 }
 
 /* Get the pid that holds the file's lock; 0 if in another PID namespace, -1 if there is none. */

@@ -27,7 +27,7 @@ struct walk {
 
 char *standby_read_text_file(const char *path, struct arena *a)
 {
-    struct bytes content = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes content = BYTES_INIT;
     struct stat file;
     char *text = NULL;
 
@@ -39,7 +39,6 @@ char *standby_read_text_file(const char *path, struct arena *a)
          (content.len == 0 && file_load(path, O_NONBLOCK, FILE_BYTES_MAX, &content))) &&
         content.len > 0 && memchr(content.data, '\0', content.len) == NULL)
         text = arena_strndup(a, (const char *)content.data, content.len);
-    bytes_release(&content);
     return text;
 }
 
@@ -176,9 +175,8 @@ static void search_text(const char *text, void *data)
 bool standby_service_mentions(const struct standby_service *s, const char *text)
 {
     struct search search = {text, false};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     standby_visit_paths(s, &(struct path_visitor){.text = search_text, .data = &search}, &a);
-    arena_release(&a);
     return search.is_found;
 }

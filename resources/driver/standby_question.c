@@ -25,7 +25,7 @@ enum { LINKS_MAX = 40 };
 
 const struct value *standby_read_check_input(struct arena *a)
 {
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     const struct value *question;
     char piece[4096];
 
@@ -33,7 +33,6 @@ const struct value *standby_read_check_input(struct arena *a)
         bytes_append(&encoded, piece, (size_t)n);
     if (encoded.len == 0 || msgpack_read(encoded.data, encoded.len, a, &question) != 0)
         question = NULL;
-    bytes_release(&encoded);
     return question;
 }
 
@@ -75,25 +74,23 @@ bool path_is_system_program(const char *path)
 
 bool path_is_on_group_mount(const struct value *question, const char *path)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool is_on = false;
 
     VALUE_EACH (mount, value_get(question, "mounts"))
         if (!is_on && mount->type == VALUE_STR)
             is_on = path_is_within(resolve_links(path, &a), resolve_links(mount->str, &a));
-    arena_release(&a);
     return is_on;
 }
 
 bool dependency_may_create_path(const struct value *question, const char *path)
 {
     bool provided = value_is_true(question, "has_maker");
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (path == NULL)
         return provided;
     provided = provided && !path_is_system_program(resolve_links(path, &a));
-    arena_release(&a);
     return provided || path_is_on_group_mount(question, path);
 }
 

@@ -11,11 +11,10 @@ static start_note_stop stop_of_type; /* Each process serves one note. */
 
 static void call_stop(void *result, void *data)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *why = stop_of_type(data, &a);
 
     snprintf(result, WHY_BYTES, "%s", why != NULL ? why : "");
-    arena_release(&a);
 }
 
 static const char *stop_in_confinement(const struct stale_note *stale, struct arena *a)

@@ -17,7 +17,7 @@
 int child_open_log(const struct guardian_plan *plan)
 {
     const char *path = plan->log_path;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     int dir = -1;
     if (plan->log_dir != NULL) {
@@ -30,7 +30,6 @@ int child_open_log(const struct guardian_plan *plan)
     int errnum = errno;
     if (dir >= 0)
         close(dir);
-    arena_release(&a);
     errno = errnum;
     return fd;
 }

@@ -59,7 +59,7 @@ static bool process_sees_same_dir(pid_t pid, const char *dir)
  * the second ends this variable. */
 static unsigned kill_processes_with_variable(const char *variable, size_t len, const char *dir)
 {
-    struct bytes environment = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes environment = BYTES_INIT;
     const struct dirent *entry;
     DIR *proc = opendir("/proc");
     unsigned count = 0;
@@ -77,7 +77,6 @@ static unsigned kill_processes_with_variable(const char *variable, size_t len, c
     }
     if (proc != NULL)
         closedir(proc);
-    bytes_release(&environment);
     return count;
 }
 

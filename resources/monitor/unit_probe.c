@@ -185,7 +185,7 @@ static const char *describe_check_failure(const struct unit *u, int status, cons
 static void on_service_check_done(int status, const char *remark, void *data)
 {
     struct unit *u = data;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *failure = status != 0 ? describe_check_failure(u, status, remark, &a) : NULL;
     int exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
 
@@ -196,7 +196,6 @@ static void on_service_check_done(int status, const char *remark, void *data)
     }
     if (exit_status == SHELL_CANNOT_EXECUTE || exit_status == SHELL_NOT_FOUND) {
         report_check_cannot_run(u, describe_check_remedy(u, remark, &a));
-        arena_release(&a);
         return;
     }
     unit_on_notice(HANDLER_TOPIC_UNCHECKED, false, "", u);
@@ -214,7 +213,6 @@ static void on_service_check_done(int status, const char *remark, void *data)
     } else if (awaits_readiness(u)) {
         continue_without_check_result(u);
     }
-    arena_release(&a);
 }
 
 /* ------------------------------------------------------------------- running */

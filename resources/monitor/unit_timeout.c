@@ -57,7 +57,7 @@ void unit_init_clock(struct unit *u)
 static void unit_on_timeout(void *data)
 {
     struct unit *u = data;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *doing = u->state == MONITOR_ONLINE_PENDING    ? "coming online"
                         : u->state == MONITOR_OFFLINE_PENDING ? "going offline"
                                                               : "running a health check";
@@ -70,7 +70,6 @@ static void unit_on_timeout(void *data)
              arena_printf(&a, "%s: timed out after %" PRId64 " ms without progress while %s%s%s",
                           u->name, u->pending_ms, doing, awaited != NULL ? ": " : "",
                           awaited != NULL ? awaited : ""));
-    arena_release(&a);
 }
 
 void unit_arm_timeout(struct unit *u)

@@ -34,7 +34,7 @@ bool environment_file_load(const char *path, char *problem, size_t size)
 {
     struct loading loading = {path, problem, size};
     const struct environment_listener listener = {on_variable, on_problem, &loading};
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     bool loaded = file_load(path, O_NOCTTY, FILE_BYTES_MAX, &text);
     int error = loaded ? EINVAL : errno;
 
@@ -44,7 +44,6 @@ bool environment_file_load(const char *path, char *problem, size_t size)
                  strerror(error));
     else
         loaded = environment_text_parse((char *)text.data, text.len, &listener);
-    bytes_release(&text);
     errno = error;
     return loaded;
 }

@@ -13,7 +13,7 @@
 /* Only regular files are opened: opening a device may have an effect, such as arming a watchdog. */
 static void print_hash(const char *path)
 {
-    struct bytes file = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes file = BYTES_INIT;
     struct stat st;
     bool is_found = stat(path, &st) == 0;
 
@@ -25,7 +25,6 @@ static void print_hash(const char *path)
     else
         printf("%-*c", FILE_HASH_CHARS, FILE_HASH_UNREADABLE);
     fflush(stdout); /* The next file may hang. */
-    bytes_release(&file);
 }
 
 int file_hashes_main(void)

@@ -108,7 +108,7 @@ static bool make_dir(const char *path, mode_t mode, gid_t gid)
 static bool write_values(const char *dir, const struct secrets *s, struct arena *a)
 {
     const char *draft = arena_printf(a, "%s/" VALUES ".new", dir);
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     bool written;
 
     bytes_reserve(&all, 1);
@@ -123,7 +123,6 @@ static bool write_values(const char *dir, const struct secrets *s, struct arena 
     written = write_file(draft, all.data, all.len, &monitor_alone) &&
               rename(draft, arena_printf(a, "%s/" VALUES, dir)) == 0;
     explicit_bzero(all.data, all.len);
-    bytes_release(&all);
     return written;
 }
 
@@ -186,7 +185,7 @@ static void parse_values_file(const struct bytes *all, struct secrets *s)
 bool credentials_reload(const char *dir, struct secrets *s)
 {
     const char *path = arena_printf(&s->arena, "%s/" VALUES, dir);
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     bool loaded = file_is_private_directory(secrets_root_directory(&s->arena)) &&
                   file_load(path, 0, SIZE_MAX, &all);
 
@@ -194,7 +193,6 @@ bool credentials_reload(const char *dir, struct secrets *s)
         return false;
     parse_values_file(&all, s);
     explicit_bzero(all.data, all.len);
-    bytes_release(&all);
     return loaded;
 }
 
@@ -215,7 +213,7 @@ static void remove_directory_with_files(const char *path)
 
 void credentials_remove(const char *dir)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (dir != NULL && file_is_private_directory(secrets_root_directory(&a))) {
         /* Remove this file first: it marks the directory as complete. */
@@ -223,12 +221,11 @@ void credentials_remove(const char *dir)
         remove_directory_with_files(credentials_directory(dir, &a));
         remove_directory_with_files(dir);
     }
-    arena_release(&a);
 }
 
 void credentials_remove_all(const char *dir)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *top = secrets_root_directory(&a), *prefix = secrets_dir_prefix(dir, &a);
     DIR *list = file_is_private_directory(top) ? opendir(top) : NULL;
     const struct dirent *entry;
@@ -238,5 +235,4 @@ void credentials_remove_all(const char *dir)
             credentials_remove(arena_printf(&a, "%s/%s", top, entry->d_name));
     if (list != NULL)
         closedir(list);
-    arena_release(&a);
 }

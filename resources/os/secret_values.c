@@ -61,7 +61,7 @@ static const char *describe_read_error(int error)
 static bool read_and_add_secret(struct secrets *s, struct secret given)
 {
     const char *path = secret_path(given.bytes);
-    struct bytes content = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes content = BYTES_INIT;
     int fd, error;
 
     given.len = strlen(given.bytes);
@@ -87,7 +87,6 @@ static bool read_and_add_secret(struct secrets *s, struct secret given)
                  given.name, path, describe_read_error(error));
     if (content.len > 0)
         explicit_bzero(content.data, content.len);
-    bytes_release(&content);
     errno = error;
     return error == 0;
 }

@@ -51,7 +51,7 @@ static void append_split(struct bytes *list, const char *text, struct arena *a)
 
 const char **unit_words_expand(const char *const *words, struct arena *a)
 {
-    struct bytes list = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes list = BYTES_INIT;
 
     for (; *words != NULL; words++) {
         const char *word = *words;
@@ -67,6 +67,5 @@ const char **unit_words_expand(const char *const *words, struct arena *a)
 
     if (list.len > 0)
         memcpy(expanded, list.data, list.len);
-    bytes_release(&list);
     return expanded;
 }

@@ -36,7 +36,7 @@ static bool read_shell_word(const char **at, struct bytes *word)
 const char **given_split_command(const char *text, struct arena *a)
 {
     const char **words = arena_alloc(a, (strlen(text) / 2 + 2) * sizeof *words), **next = words;
-    struct bytes word = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes word = BYTES_INIT;
     bool closed = true;
 
     while (*text != '\0') {
@@ -49,7 +49,6 @@ const char **given_split_command(const char *text, struct arena *a)
         bytes_append(&word, "", 1);
         *next++ = arena_printf(a, "%s", (const char *)word.data);
     }
-    bytes_release(&word);
     return closed ? words : NULL;
 }
 

@@ -50,12 +50,11 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
 static struct suspendability get_suspendability(const struct type *t, const struct value *set,
                                                 uint32_t budget_ms)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *network = type_get_text(t, set, "Network", &a);
     bool is_private = (network[0] == '\0' || list_has("host,none,bridge,podman", network)) &&
                       strcasestr(type_get_text(t, set, "Options", &a), "\"Network") == NULL;
 
-    arena_release(&a);
     if (!is_private)
         return (struct suspendability){
             SUSPEND_ON_REQUEST, "the frozen container would keep its address on a custom network"};

@@ -17,10 +17,9 @@ struct suspendability get_disk_suspendability(const struct type *t, const struct
                                               uint32_t budget_ms)
 {
     enum disk_fencing fencing = DISK_FENCING_NONE;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     disk_fencing_parse(type_get_text(t, set, "DiskFencing", &a), &fencing);
-    arena_release(&a);
     if (fencing != DISK_FENCING_AUTO && fencing != DISK_FENCING_RESERVATION)
         return (struct suspendability){SUSPEND_NEVER, "DiskFencing allows no disk reservation"};
     return type_always_suspends(t, set, budget_ms);

@@ -33,7 +33,7 @@ static const struct type_property properties[] = {
 
 static uint32_t default_terminate_budget_ms(const struct type *t, const struct value *set)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *type = type_get_text(t, set, "Type", &a);
     const char *device = type_get_text(t, set, "Device", &a);
     uint32_t ms = UNMOUNT_MS;
@@ -44,18 +44,16 @@ static uint32_t default_terminate_budget_ms(const struct type *t, const struct v
     else if (filesystem_can_shut_down(type) &&
              (device_is_tag(device) || strncmp(device, "/dev/", 5) == 0))
         ms = SHUTDOWN_MS;
-    arena_release(&a);
     return ms;
 }
 
 static struct suspendability get_mount_suspendability(const struct type *t, const struct value *set,
                                                       uint32_t budget_ms)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool writes = mount_needs_disk_fencing(type_get_text(t, set, "Type", &a),
                                            type_get_text(t, set, "Options", &a));
 
-    arena_release(&a);
     return writes ? get_disk_suspendability(t, set, budget_ms)
                   : type_always_suspends(t, set, budget_ms);
 }

@@ -134,15 +134,13 @@ bool type_is_told_to_kill(const struct type *t, const uint8_t *list, size_t len)
 
 static bool instruction_fits(const struct type *t, const struct proplist_property *found)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *text;
     uint32_t number;
 
     if (proplist_value_dword(&found->value, &number) == 0)
         return number <= t->instruction_max;
-    bool fits = t->instruction_is_text && proplist_value_sz(&found->value, &a, &text) == 0;
-    arena_release(&a);
-    return fits;
+    return t->instruction_is_text && proplist_value_sz(&found->value, &a, &text) == 0;
 }
 
 /* Get the word for an instruction that only a start takes; NULL if `found` is no such one. */

@@ -64,13 +64,11 @@ static const char *text_property(struct search *s, const char *name)
 /* Returns "" if the file cannot be read. */
 static const char *read_text_file(struct search *s, const char *path)
 {
-    struct bytes file = BYTES_INIT;
-    const char *text = file_load(path, O_NONBLOCK, TEXT_FILE_BYTES_MAX, &file) && file.len > 0
-                           ? arena_strndup(&s->scratch, (const char *)file.data, file.len)
-                           : "";
+    [[gnu::cleanup(bytes_release)]] struct bytes file = BYTES_INIT;
 
-    bytes_release(&file);
-    return text;
+    return file_load(path, O_NONBLOCK, TEXT_FILE_BYTES_MAX, &file) && file.len > 0
+               ? arena_strndup(&s->scratch, (const char *)file.data, file.len)
+               : "";
 }
 
 /* ------------------------------------------------------------ cleanup records */
@@ -426,13 +424,11 @@ static bool mount_is_unmanaged(struct search *s)
  * line names the directory DataDirectory.holdfast. An exiting process has no command line. */
 static bool server_has_foreign_command_line(struct search *s)
 {
-    struct bytes words = BYTES_INIT;
-    bool is_foreign = file_load(arena_printf(&s->scratch, "/proc/%d/cmdline", (int)s->pid), 0,
-                                TEXT_FILE_BYTES_MAX, &words) &&
-                      words.len > 0 && memmem(words.data, words.len, ".holdfast", 9) == NULL;
+    [[gnu::cleanup(bytes_release)]] struct bytes words = BYTES_INIT;
 
-    bytes_release(&words);
-    return is_foreign;
+    return file_load(arena_printf(&s->scratch, "/proc/%d/cmdline", (int)s->pid), 0,
+                     TEXT_FILE_BYTES_MAX, &words) &&
+           words.len > 0 && memmem(words.data, words.len, ".holdfast", 9) == NULL;
 }
 
 static bool postgresql_is_unmanaged(struct search *s)

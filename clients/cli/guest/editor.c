@@ -87,13 +87,10 @@ int draft_edit(struct cli *cli, const struct draft *d)
 
 bool draft_equals(const struct draft *d, const char *text)
 {
-    struct bytes now = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes now = BYTES_INIT;
     size_t len = strlen(text);
-    bool is_equal = file_load(d->path, 0, len + 1, &now) && now.len == len &&
-                    (len == 0 || memcmp(now.data, text, len) == 0);
-
-    bytes_release(&now);
-    return is_equal;
+    return file_load(d->path, 0, len + 1, &now) && now.len == len &&
+           (len == 0 || memcmp(now.data, text, len) == 0);
 }
 
 void draft_remove(const struct draft *d)

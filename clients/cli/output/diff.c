@@ -16,7 +16,7 @@ static enum style style_of_sign(char sign)
 void diff_print(const struct cli *cli, const char *indent, const char *hunks)
 {
     bool is_terminal = isatty(fileno(cli->io->out));
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     for (size_t len; *hunks != '\0'; hunks += len + (hunks[len] == '\n')) {
         len = strcspn(hunks, "\n");
@@ -25,5 +25,4 @@ void diff_print(const struct cli *cli, const char *indent, const char *hunks)
 
         fprintf(cli->io->out, "%s%s\n", indent, style_text(cli, &a, style_of_sign(line[0]), line));
     }
-    arena_release(&a);
 }

@@ -40,9 +40,9 @@ static struct value normalize(struct arena *a, const struct value *v)
 
 void json_print(FILE *to, enum json_style style, const struct value *v)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct value normal = v != NULL ? normalize(&a, v) : TREE_NIL;
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct json_sink j;
 
     json_sink_init(&j, &text);
@@ -50,8 +50,6 @@ void json_print(FILE *to, enum json_style style, const struct value *v)
     sink_value(&j.sink, &normal);
     bytes_append(&text, "\n", 1);
     fwrite(text.data, 1, text.len, to);
-    bytes_release(&text);
-    arena_release(&a);
 }
 
 int json_print_value(const struct cli *cli, const struct value *v)

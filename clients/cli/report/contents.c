@@ -85,7 +85,7 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
                                        const struct value *record, struct arena *a)
 {
     const char *file = value_text(record, "file");
-    struct bytes content = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes content = BYTES_INIT;
     const struct value *tree;
 
     if (file[0] != '\0' && decompress_field(record, "packed", &content)) {
@@ -105,7 +105,6 @@ static void add_node_record_to_archive(struct bug_report *r, const char *node,
         note_missing_data(r, node, value_text(record, "reason"), value_text(record, "subject"),
                           value_text(record, "text"));
     }
-    bytes_release(&content);
 }
 
 /* Record the peers in the local configuration file as missing from the report. */
@@ -137,7 +136,7 @@ static const struct value *read_next_node_record(const struct bytes *part, size_
 void report_add_node_data(struct bug_report *r, const char *node, const struct bytes *part,
                           bool is_plain)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     size_t at = 0;
     const struct value *record = read_next_node_record(part, &at, &a);
     bool selects = value_is_true(record, "selects");
@@ -168,7 +167,6 @@ void report_add_node_data(struct bug_report *r, const char *node, const struct b
                 "The node has delivered only some of its files. Check that its disks respond, and "
                 "try again with a shorter time range.");
     }
-    arena_release(&a);
 }
 
 static void add_absent_node(struct bug_report *r, const char *node, uint32_t code)
@@ -193,7 +191,7 @@ struct value report_add_manifest(struct bug_report *r)
 {
     struct arena *a = &r->cli->arena;
     struct value manifest = tree_map_of(a, "version", tree_text(HOLDFAST_VERSION));
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct json_sink j;
 
     for (uint32_t i = 0; i < r->absent.len; i++)
@@ -215,6 +213,5 @@ struct value report_add_manifest(struct bug_report *r)
     sink_value(&j.sink, &manifest);
     bytes_append(&text, "\n", 1);
     archive_add(&r->archive, arena_printf(a, "%s/manifest.json", r->name), &text);
-    bytes_release(&text);
     return manifest;
 }

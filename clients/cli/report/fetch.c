@@ -125,7 +125,7 @@ static uint32_t request_chunk(struct bug_report *r, struct transfer *first, stru
 {
     uint64_t asked_ms = clock_boot_ms();
     const struct value *answer;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call call;
 
     if (asked_ms >= r->deadline_ms) {
@@ -156,7 +156,6 @@ static uint32_t request_chunk(struct bug_report *r, struct transfer *first, stru
     } else {
         t->is_over = code != ERROR_BUSY;
     }
-    arena_release(&a);
     return code;
 }
 
@@ -243,7 +242,7 @@ uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const c
         .closes_others = true,
         .limit_ms = (uint32_t)MIN(left_ms, SPAWN_FOREVER),
         .give_up_ms = SPAWN_DYING_MS};
-    struct bytes part = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes part = BYTES_INIT;
     struct spawn collector = {0};
     bool started = input >= 0 && output >= 0 && write_collector_request(r, input) &&
                    spawn_start(&collector, &plan) == 0;
@@ -257,7 +256,6 @@ uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const c
         report_add_node_data(r, NULL, &part, false);
         code = 0;
     }
-    bytes_release(&part);
     close(input);
     close(output);
     return code;

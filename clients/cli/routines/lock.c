@@ -478,7 +478,7 @@ static void renew_lock_until_job_exits(struct held_lock *h, struct job *j, const
         const struct timespec pause = {0, (long)(ms < GLANCE_MS ? ms : GLANCE_MS) * 1000000};
         siginfo_t info;
         int caught = sigtimedwait(signals, &info, &pause);
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         /* Forward the signal, unless the terminal has sent it to the command too, as for Ctrl-C. */
         if (caught > 0 && caught != SIGCHLD && caught != SIGPIPE &&
@@ -493,7 +493,6 @@ static void renew_lock_until_job_exits(struct held_lock *h, struct job *j, const
                 job_signal(j, SIGTERM);
             has_warned = has_warned || (next_ms != UINT64_MAX && warn_of_orphans(h, j, &a));
         }
-        arena_release(&a);
     }
 }
 

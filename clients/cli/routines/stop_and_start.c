@@ -17,14 +17,13 @@ static int await_locks_released(struct cli *cli)
 
     for (;; sleep_ms(LOCK_POLL_MS)) {
         const struct value *answer = NULL;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         struct call call;
 
         call_init(&call, "cluster.status", false);
         int status = cli_call(cli, &call, NULL, &a, &answer);
         print_awaited_lock(cli, cluster_stop_find_lock(&a, status == CLI_DONE ? answer : NULL),
                            said);
-        arena_release(&a);
         if (said[0] == '\0')
             return status;
         if (cli->deadline_ms != 0 && clock_boot_ms() + 2ULL * LOCK_POLL_MS >= cli->deadline_ms) {

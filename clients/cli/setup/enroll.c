@@ -100,7 +100,7 @@ struct attempt {
 static struct attempt call_one_member(struct enrollment *v, const struct call *call,
                                       struct arena *a, const struct value **ret)
 {
-    struct bytes params = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes params = BYTES_INIT;
     struct attempt t = {.is_authenticated = true};
     struct msgpack_sink m;
     char *why = NULL;
@@ -119,7 +119,6 @@ static struct attempt call_one_member(struct enrollment *v, const struct call *c
     bytes_append(&params, call->params.bytes.data, call->params.bytes.len);
     proof_write_response(&v->credential, client_get_tls_peer(v->client), &m.sink);
     t.code = client_call(v->client, call->method, &params, CALL_MS, a, ret, &t.why);
-    bytes_release(&params);
     if (t.why == NULL || t.why[0] == '\0')
         t.why = error_text(t.code);
     return t;

@@ -89,7 +89,8 @@ static int start_program(struct join *j)
 
 const char *join_last_words(struct join *j)
 {
-    struct arena a = {0}; /* The log may be long, and is read again and again. */
+    /* The log may be long, and is read again and again. */
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     char *const journal[] = {
         (char *)"journalctl", (char *)"--unit=holdfastd", (char *)"--output=cat",
         (char *)arena_printf(&a, "--since=@%lld", (long long)j->log_from), NULL};
@@ -107,9 +108,7 @@ const char *join_last_words(struct join *j)
         words = reason != NULL ? reason : words;
         output += len + (output[len] == '\n');
     }
-    words = words[0] != '\0' ? arena_strndup(&j->cli->arena, words, strlen(words)) : "";
-    arena_release(&a);
-    return words;
+    return words[0] != '\0' ? arena_strndup(&j->cli->arena, words, strlen(words)) : "";
 }
 
 static bool unit_has_failed(struct join *j)

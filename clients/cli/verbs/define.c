@@ -27,15 +27,12 @@ static const struct {
 
 static const char *format_toml_value(struct arena *a, const struct value *v)
 {
-    struct bytes text = BYTES_INIT;
-    const char *clean;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (v->type == VALUE_NIL)
         return "(none)";
     toml_write_value(v, &text);
-    clean = sanitize_for_terminal(a, (const char *)text.data, text.len);
-    bytes_release(&text);
-    return clean;
+    return sanitize_for_terminal(a, (const char *)text.data, text.len);
 }
 
 static const char *get_planned_change_note(const struct planned *p, const struct difference *d)
@@ -49,7 +46,7 @@ static const char *get_planned_change_note(const struct planned *p, const struct
 
 static void print_difference(struct cli *cli, const struct planned *p, const struct difference *d)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *name = d->group != NULL ? arena_printf(&a, "%s/%s", d->group, d->name) : d->name;
     const char *head =
         arena_printf(&a, "%s %s", kinds[d->kind].sign, make_object_label(&a, d->noun, name));
@@ -65,7 +62,6 @@ static void print_difference(struct cli *cli, const struct planned *p, const str
         fprintf(cli->io->out, "%s\n", format_toml_value(&a, value_get(setting, "to")));
         diff_print(cli, "      ", value_text(setting, "diff"));
     }
-    arena_release(&a);
 }
 
 static const char *format_state_and_owner(struct arena *a, const struct value *effect,
@@ -265,7 +261,7 @@ static void remote_connection_init(struct connection *c, struct cli *cli)
 
 int run_export(struct cli *cli)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct connection c;
     struct value tree;
 
@@ -278,13 +274,12 @@ int run_export(struct cli *cli)
     toml_write(&tree, &text);
     if (text.len > 0)
         fwrite(text.data, 1, text.len, cli->io->out);
-    bytes_release(&text);
     return CLI_DONE;
 }
 
 static int make_plan(struct connection *c, struct planned *ret)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct cli *cli = c->cli;
 
     *ret =
@@ -298,7 +293,6 @@ static int make_plan(struct connection *c, struct planned *ret)
         (!plan_parse_toml(&c->remote, ret, (const char *)text.data, text.len) ||
          !plan_compute_and_simulate(&c->remote, ret, cli_has(cli, OPTION_DELETE))))
         status = c->status;
-    bytes_release(&text);
     return status;
 }
 

@@ -120,9 +120,8 @@ static bool is_passing(struct cli *, uint32_t code)
 static int subscribe(struct cli *cli, uint64_t since)
 {
     const struct value *answer;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call call;
-    int status;
 
     call_init(&call, "events.follow", false);
     call.explain = is_passing;
@@ -130,9 +129,7 @@ static int subscribe(struct cli *cli, uint64_t since)
     if (wants_candidates(cli))
         call_true(&call, "candidates");
     cli->refused = 0;
-    status = cli_call(cli, &call, NULL, &a, &answer);
-    arena_release(&a);
-    return status;
+    return cli_call(cli, &call, NULL, &a, &answer);
 }
 
 /* Get how long to wait for the next notification; 0: --timeout is over. */
@@ -157,7 +154,7 @@ static bool follow_connection(struct cli *cli, uint64_t *since)
     while (code == 0 || (code == ERROR_TIMEOUT && cli->addresses.count == 1)) {
         const struct value *event = NULL;
         const char *method = "";
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         unsigned wait_ms = patience_ms(cli);
         uint64_t index = 0;
 
@@ -170,7 +167,6 @@ static bool follow_connection(struct cli *cli, uint64_t *since)
                 follow_show(cli, &a, event);
             *since = index > *since ? index : *since;
         }
-        arena_release(&a);
     }
     cli_disconnect(cli);
     return patience_ms(cli) > 0;
@@ -183,7 +179,7 @@ static void seek_quorum(struct cli *cli)
 {
     const struct value *answer;
     bool quiet = cli->quiet;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call call;
 
     if (cli->addresses.count == 1 || cli_has(cli, OPTION_STALE))
@@ -193,7 +189,6 @@ static void seek_quorum(struct cli *cli)
     cli->quiet = true;
     cli_call(cli, &call, NULL, &a, &answer);
     cli->quiet = quiet;
-    arena_release(&a);
 }
 
 /* Follow events. If the connection breaks, subscribe again. Keep trying until --timeout is over;

@@ -62,7 +62,7 @@ static void poll_boot_id(struct cli *cli, struct watchdog_test *t)
 {
     uint64_t asked_ms = clock_boot_ms();
     const struct value *answer;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call call;
 
     call_init(&call, "fence.watchdog", false);
@@ -74,7 +74,6 @@ static void poll_boot_id(struct cli *cli, struct watchdog_test *t)
     else if (answered)
         t->back_ms = clock_boot_ms() - t->begun_ms;
     cli->quiet = false;
-    arena_release(&a);
 }
 
 /* Poll until the node is back after the reset, or has kept running for longer than `lasts_ms`. */

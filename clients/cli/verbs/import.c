@@ -21,7 +21,7 @@ static const char *format_adopt_command(struct cli *cli, const struct imported *
 {
     char *path = input_is_stdin(cli) ? NULL : realpath(cli->operand, NULL);
     struct arena *a = &cli->arena;
-    struct bytes json = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes json = BYTES_INIT;
     const char *command;
 
     if (result->adoption.type == VALUE_NIL) {
@@ -33,7 +33,6 @@ static const char *format_adopt_command(struct cli *cli, const struct imported *
         command = arena_printf(a, "printf %%s %s | holdfast cluster adopt --cib -",
                                shell_text(a, arena_strndup(a, (const char *)json.data, json.len)));
     }
-    bytes_release(&json);
     free(path);
     return command;
 }
@@ -78,7 +77,7 @@ static void print_definition(struct cli *cli, const struct imported *result)
     const struct value command = tree_text(format_adopt_command(cli, result));
     const struct value listed = {
         .type = VALUE_ARRAY, .items = &command, .len = command.type != VALUE_NIL};
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (cli_has(cli, OPTION_JSON))
         json_print_value(cli, TREE_OF(TREE_PAIR("definition", result->definition),
@@ -89,7 +88,6 @@ static void print_definition(struct cli *cli, const struct imported *result)
         toml_write(&result->definition, &text);
     if (text.len > 0)
         fwrite(text.data, 1, text.len, cli->io->out);
-    bytes_release(&text);
     fflush(cli->io->out); /* Print the definition before the import report. */
 }
 
@@ -109,7 +107,7 @@ static bool translate_cib(struct cli *cli, const struct bytes *text, struct impo
 
 int run_import_pacemaker(struct cli *cli)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct imported result;
     bool is_read = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text) == CLI_DONE &&
                    translate_cib(cli, &text, &result);
@@ -118,7 +116,6 @@ int run_import_pacemaker(struct cli *cli)
         print_definition(cli, &result);
     if (is_read && !cli_has(cli, OPTION_JSON))
         print_report(cli, &result);
-    bytes_release(&text);
     if (!is_read)
         return CLI_FAILED;
     return result.counts[FATE_DROPPED] + result.counts[FATE_LEFT_OUT] > 0 ? CLI_DIFFERS : CLI_DONE;
@@ -146,10 +143,7 @@ static const struct value *parse_expected_services(struct cli *cli, const struct
 
 const struct value *import_read_expected_services(struct cli *cli)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     bool is_read = input_read(cli, IMPORT_BYTES_MAX, "cibadmin --query", &text) == CLI_DONE;
-    const struct value *adoption = is_read ? parse_expected_services(cli, &text) : NULL;
-
-    bytes_release(&text);
-    return adoption;
+    return is_read ? parse_expected_services(cli, &text) : NULL;
 }

@@ -23,13 +23,12 @@ struct dialogue {
 
 static void print_wrapped(struct cli *cli, const char *label, const char *text)
 {
-    struct bytes lines = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes lines = BYTES_INIT;
 
     text = sanitize_for_terminal(&cli->arena, text, strlen(text));
     wrap_text(&lines, "", label, style_pages(cli, &cli->arena, text));
     if (lines.len > 0)
         fwrite(lines.data, 1, lines.len, cli->io->err);
-    bytes_release(&lines);
 }
 
 static void print_new_remarks(struct dialogue *d)

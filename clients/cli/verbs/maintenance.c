@@ -103,7 +103,7 @@ static int await_maintenance_exit(struct cli *cli)
     const struct wait w = {.cli = cli, .about = "the cluster", .begun_ms = clock_boot_ms()};
 
     for (;; sleep_ms(WAIT_POLL_MS)) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const struct value *answer;
         struct call call;
 
@@ -114,7 +114,6 @@ static int await_maintenance_exit(struct cli *cli)
 
         if (status == CLI_DONE && !goes_on)
             status = report_maintenance_exit(&w, answer);
-        arena_release(&a);
         if (!goes_on)
             return status;
     }

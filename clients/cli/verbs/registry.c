@@ -192,20 +192,18 @@ static bool encode_registry_data(const char *text, uint32_t type, struct bytes *
 int run_registry_set(struct cli *cli)
 {
     uint32_t type = cli_has(cli, OPTION_DWORD) ? DWORD : cli_has(cli, OPTION_QWORD) ? QWORD : SZ;
-    struct bytes data = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes data = BYTES_INIT;
     struct call call;
 
     if (cli->rest_count != 3)
         return cli_usage(cli, "`registry set` needs KEY NAME VALUE");
     if (cli_has(cli, OPTION_DWORD) && cli_has(cli, OPTION_QWORD))
         return cli_usage(cli, "give --dword or --qword, not both");
-    if (!encode_registry_data(cli->rest[2], type, &data)) {
-        bytes_release(&data);
+    if (!encode_registry_data(cli->rest[2], type, &data))
         return cli_usage(cli, "`%s` is not %s", cli->rest[2],
                          type == SZ      ? "valid UTF-8"
                          : type == DWORD ? "a 32-bit number"
                                          : "a 64-bit number");
-    }
     call_init(&call, "registry.write", true);
     struct sink *s = call_value(&call, "steps");
     sink_array(s, 1);
@@ -213,7 +211,6 @@ int run_registry_set(struct cli *cli)
     sink_kv_uint(s, "type", type);
     sink_kv_bin(s, "data", data.data, data.len);
     sink_end(s);
-    bytes_release(&data);
     return write_registry(cli, &call, "set");
 }
 

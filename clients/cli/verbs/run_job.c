@@ -56,7 +56,7 @@ static int wait_for_result(struct cli *cli, const char *name)
 
     for (bool is_quiet = true;; poll(NULL, 0, POLL_MS)) {
         const struct value *resource;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         struct call call;
         bool was_quiet = cli->quiet;
 
@@ -69,7 +69,6 @@ static int wait_for_result(struct cli *cli, const char *name)
 
         if (is_over && status == CLI_DONE)
             status = report_result(cli, about, name, value_get(resource, "job"));
-        arena_release(&a);
         if (is_over)
             return status;
         is_quiet = status != CLI_FAILED; /* Repeat a refused call, to report the refusal. */

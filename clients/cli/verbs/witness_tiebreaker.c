@@ -17,13 +17,12 @@ static int read_key(struct cli *cli, const char **ret)
     if (strcmp(given, "stdin") != 0)
         return cli_usage(cli, "--key takes file:/PATH or stdin, since every user can read a "
                               "command line");
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct access_key key;
     uint8_t *space = bytes_reserve(&text, ACCESS_KEY_TEXT_BYTES_MAX);
 
     text.len = cli->io->in != NULL ? fread(space, 1, ACCESS_KEY_TEXT_BYTES_MAX, cli->io->in) : 0;
     const char *fault = access_key_parse(&text, &key);
-    bytes_release(&text);
     if (fault != NULL)
         return cli_usage(cli, "standard input %s", fault);
     *ret = arena_printf(&cli->arena, "%s:%s", key.id, key.secret);

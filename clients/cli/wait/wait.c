@@ -474,11 +474,11 @@ int cli_wait(struct cli *cli, const struct change *change, uint64_t operation, u
     };
 
     for (;; sleep_ms(poll_pause_ms(&w))) {
-        struct arena a = {0}; /* For this poll only: a wait may be long. */
+        /* For this poll only: a wait may be long. */
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         int status;
         bool over = wait_step(&w, &a, &status);
 
-        arena_release(&a);
         if (over)
             return status;
     }

@@ -312,7 +312,7 @@ static int wait_for_goal(struct cli *cli, struct goal *g)
 
     for (;;) {
         const struct value *v = NULL;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         int status = poll_object(cli, g, true, &a, &v);
         bool reached = status == CLI_DONE && goal_is_reached(g, &a, v);
         bool settled = reached || (status == CLI_DONE && find_failed_stop(g, v) != NULL);
@@ -321,10 +321,8 @@ static int wait_for_goal(struct cli *cli, struct goal *g)
         if (!settled)
             proof = (struct proof){.given = status == CLI_DONE && v->type != VALUE_ARRAY};
         if (settled && is_state_confirmed(cli, g, &proof, &a, v)) {
-            status = reached ? print_goal_reached(cli, g, &a, v, begun_ms)
-                             : report_failed_stop(cli, g, &a, v);
-            arena_release(&a);
-            return status;
+            return reached ? print_goal_reached(cli, g, &a, v, begun_ms)
+                           : report_failed_stop(cli, g, &a, v);
         }
         if (status == CLI_DONE)
             last = arena_printf(&cli->arena, "%s", describe_current_state(g, &a, v));

@@ -66,14 +66,13 @@ static void copy_terminal_size(struct live *l)
 
 static void draw_screen(struct live *l)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct page p = current_page(l);
 
     copy_terminal_size(l);
     struct sheet frame = screen_render_frame(&l->screen, &p, &a);
     terminal_draw_frame(l->terminal, &frame, l->cli->io->colour ? PAINT_COLOUR : PAINT_NO_COLOUR,
                         l->screen.selected);
-    arena_release(&a);
 }
 
 static void start_why_query(struct live *l)

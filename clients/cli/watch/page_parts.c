@@ -42,7 +42,7 @@ void page_put_badge(const struct page *p, enum badge badge, struct sheet *s)
 
 void page_put_heading(const char *text, struct sheet *s)
 {
-    struct bytes rule = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes rule = BYTES_INIT;
 
     sheet_new_line(s, 0);
     sheet_append_text(s, INK_STRONG, text);
@@ -50,7 +50,6 @@ void page_put_heading(const char *text, struct sheet *s)
         bytes_printf(&rule, "%s", i == 0 ? " " : "─");
     if (rule.len > 0)
         sheet_append_text(s, INK_FAINT, arena_strndup(s->arena, (const char *)rule.data, rule.len));
-    bytes_release(&rule);
 }
 
 void page_put_item(struct sheet *s, const char *place, struct target target, enum ink ink,

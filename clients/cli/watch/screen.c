@@ -252,7 +252,7 @@ static enum screen_action handle_command_key(struct screen *s, const struct page
 
 enum screen_action screen_handle_key(struct screen *s, const struct page *page, uint32_t key)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (s->typing && type_into_search(s, key))
         return SCREEN_CONTINUES;
@@ -260,9 +260,7 @@ enum screen_action screen_handle_key(struct screen *s, const struct page *page, 
         key = KEY_DOWN; /* Selects the first match. */
     s->typing = false;
     struct layout l = lay_out_screen(s, page, &a);
-    enum screen_action action = handle_command_key(s, page, &l, translate_vi_key(key));
-    arena_release(&a);
-    return action;
+    return handle_command_key(s, page, &l, translate_vi_key(key));
 }
 
 /* ------------------------------------------------------------------ frame */

@@ -142,7 +142,7 @@ static bool bytes_are_equal(const struct bytes *a, const struct bytes *b)
 void terminal_draw_frame(struct terminal *t, const struct sheet *frame, enum paint paint,
                          const char *selected)
 {
-    struct bytes out = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     if (t->shown == NULL)
         t->shown = xcalloc(t->rows, sizeof *t->shown);
@@ -162,5 +162,4 @@ void terminal_draw_frame(struct terminal *t, const struct sheet *frame, enum pai
         t->shown[i] = row;
     }
     send_bytes(t, out.data, out.len);
-    bytes_release(&out);
 }

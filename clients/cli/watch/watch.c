@@ -57,7 +57,7 @@ static int print_page(struct cli *cli, const struct page *p)
     unsigned columns = io->out_is_terminal && io->columns != 0 ? io->columns : PRINTED_COLUMNS;
     enum paint paint = io->out_is_terminal && io->colour ? PAINT_COLOUR : PAINT_NONE;
     struct sheet s = {.arena = &cli->arena, .width = columns, .ascii = io->ascii};
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (cli_has(cli, OPTION_JSON))
         return print_page_json(cli, p);
@@ -69,7 +69,6 @@ static int print_page(struct cli *cli, const struct page *p)
         bytes_append(&text, "\n", 1);
     }
     fwrite(text.data, 1, text.len, io->out);
-    bytes_release(&text);
     return CLI_DONE;
 }
 

@@ -155,7 +155,7 @@ static uint32_t dispatch_control_code(struct control *c, const struct arguments 
 
 static uint32_t execute_control_code(const struct arguments *args)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct control c = {.handle = args->handle,
                         .object = handle_get(args->handle, args->kind),
                         .subject.arena = &a,
@@ -175,7 +175,6 @@ static uint32_t execute_control_code(const struct arguments *args)
     if (code == ERROR_SUCCESS)
         code = bytes_copy_out(c.out.data, c.out.len, args->out, args->out_size, args->ret_size);
     bytes_release(&c.out);
-    arena_release(&a);
     handled_release(host);
     handled_release(c.object);
     return code;

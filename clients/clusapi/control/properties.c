@@ -297,7 +297,7 @@ unsigned pick_properties(const struct proplist_builder *from, const char *const 
 {
     struct proplist list = wide_list_of(from);
     struct proplist_property p;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     unsigned found = 0;
 
     for (; *names != NULL; names++) {
@@ -306,7 +306,6 @@ unsigned pick_properties(const struct proplist_builder *from, const char *const 
             found++;
         }
     }
-    arena_release(&a);
     return found;
 }
 

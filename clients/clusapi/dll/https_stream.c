@@ -130,7 +130,7 @@ static void write_failure_response(const struct job *j, struct bytes *out)
 static bool token_is_outdated(struct job *j, const struct bytes *frame)
 {
     const struct value *response;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool is_outdated = j->id > 1 && frame_has_prefix(frame, EARLY_REFUSAL, sizeof EARLY_REFUSAL) &&
                        msgpack_read(frame->data, frame->len, &a, &response) == ERROR_SUCCESS &&
                        value_number(&response->items[2], "code") == ERROR_ACCESS_DENIED;
@@ -139,14 +139,13 @@ static bool token_is_outdated(struct job *j, const struct bytes *frame)
         j->post.is_sent = false;
         j->post.why = xstrdup(value_text(&response->items[2], "message"));
     }
-    arena_release(&a);
     return is_outdated;
 }
 
 /* Post the request, and write a response to `out`. Returns false if the post has failed. */
 static bool post_request_and_read_response(struct job *j, struct bytes *out)
 {
-    struct bytes frame = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes frame = BYTES_INIT;
     struct msgpack_sink m;
     bool answered = post_connect_and_verify(&j->post, &j->request) &&
                     !stream_has_ended(j->stream) && post_send(&j->post, &j->request) &&
@@ -160,7 +159,6 @@ static bool post_request_and_read_response(struct job *j, struct bytes *out)
         bytes_consume(&frame, sizeof EARLY_REFUSAL);
     }
     bytes_append(out, frame.data, frame.len);
-    bytes_release(&frame);
     return answered;
 }
 
@@ -196,13 +194,12 @@ static void job_free(struct job *j)
 static DWORD WINAPI request_worker_thread(void *data)
 {
     struct job *j = data;
-    struct bytes frame = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes frame = BYTES_INIT;
 
     if (j->post.is_stream)
         run_event_stream_request(j, &frame);
     else
         run_single_request(j, &frame);
-    bytes_release(&frame);
     job_free(j);
     return 0;
 }
@@ -212,19 +209,16 @@ static DWORD WINAPI request_worker_thread(void *data)
 int client_stream_send(struct client_stream *s, const struct bytes *data, uint64_t)
 {
     const struct value *request;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    if (msgpack_read(data->data, data->len, &a, &request) != ERROR_SUCCESS) {
-        arena_release(&a);
+    if (msgpack_read(data->data, data->len, &a, &request) != ERROR_SUCCESS)
         return EBADMSG;
-    }
     struct job *j = xmalloc(sizeof *j);
     *j = (struct job){.stream = handled_retain(s),
                       .id = request->items[1].uint,
                       .post.is_stream = value_is_str(&request->items[2], "events.follow"),
                       .post.server = &s->server};
     bytes_append(&j->request, data->data, data->len);
-    arena_release(&a);
     if (QueueUserWorkItem(request_worker_thread, j, WT_EXECUTELONGFUNCTION))
         return 0;
     job_free(j);

@@ -209,10 +209,9 @@ static struct bytes make_body(const struct post *p, const struct bytes *frame)
 bool post_connect_and_verify(struct post *p, const struct bytes *frame)
 {
     static const wchar_t headers[] = L"Content-Type: " MEDIA_TYPE L"\r\nAccept: " MEDIA_TYPE;
-    struct bytes body = make_body(p, frame);
+    [[gnu::cleanup(bytes_release)]] struct bytes body = make_body(p, frame);
     DWORD len = (DWORD)body.len;
 
-    bytes_release(&body);
     p->request = WinHttpOpenRequest(p->server->connection, L"POST", L"/api/v1/rpc", NULL, NULL,
                                     NULL, WINHTTP_FLAG_SECURE);
     if (p->request == NULL || !request_configure(p->request, p->is_stream) ||
@@ -241,14 +240,13 @@ static bool check_media_type(struct post *p)
 
 bool post_send(struct post *p, const struct bytes *frame)
 {
-    struct bytes body = make_body(p, frame);
+    [[gnu::cleanup(bytes_release)]] struct bytes body = make_body(p, frame);
     bool goes_on = true;
 
     p->is_sent = true;
     for (DWORD at = 0, written = 0; goes_on && at < body.len; at += written)
         goes_on = WinHttpWriteData(p->request, body.data + at, (DWORD)body.len - at, &written) ||
                   record_winhttp_error(p);
-    bytes_release(&body);
     return goes_on && (WinHttpReceiveResponse(p->request, NULL) ? check_media_type(p)
                                                                 : record_winhttp_error(p));
 }

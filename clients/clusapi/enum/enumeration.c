@@ -21,13 +21,12 @@ void *enumeration_open(enum handle_kind kind, const struct enumeration_request *
     struct object *o = handle_get(r->handle, r->kind);
     struct enumeration *e = xcalloc(1, sizeof *e);
     uint32_t code = ERROR_INVALID_HANDLE;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     e->handled = (struct handled){.kind = kind, .free = enumeration_free, .references = 1};
     if (o != NULL)
         code = r->types == 0 || (r->types & ~r->valid_types) != 0 ? ERROR_INVALID_PARAMETER
                                                                   : r->fill(e, o, r, &a);
-    arena_release(&a);
     void *handle = code == ERROR_SUCCESS ? handle_new(&e->handled) : NULL;
     handled_release(e);
     handled_release(o);
@@ -121,12 +120,10 @@ static void *pack_bytes_for_caller(struct packing *p, struct span span, DWORD *r
 
 static WCHAR *pack_text_for_caller(struct packing *p, const char *text, DWORD *ret_size)
 {
-    struct bytes wide = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes wide = BYTES_INIT;
 
     wide_append(&wide, text);
-    WCHAR *at = pack_bytes_for_caller(p, (struct span){wide.data, wide.len}, ret_size);
-    bytes_release(&wide);
-    return at;
+    return pack_bytes_for_caller(p, (struct span){wide.data, wide.len}, ret_size);
 }
 
 static void pack_basic_enum_item(struct packing *p, const struct item *item)

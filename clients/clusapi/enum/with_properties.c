@@ -69,7 +69,7 @@ static uint32_t add_item_with_properties(struct enumeration *e, struct subject *
 static uint32_t add_group_item(struct enumeration *e, struct session *s, const struct value *listed,
                                const struct query queries[2])
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct subject of = {.session = s, .kind = HANDLE_GROUP, .answer = listed, .arena = &a};
     uint32_t code = ERROR_SUCCESS;
 
@@ -77,7 +77,6 @@ static uint32_t add_group_item(struct enumeration *e, struct session *s, const s
         code = object_look_up(s, HANDLE_GROUP, value_text(listed, "name"), &a, &of.answer);
     if (code == ERROR_SUCCESS)
         code = add_item_with_properties(e, &of, queries);
-    arena_release(&a);
     return code == ERROR_GROUP_NOT_FOUND ? ERROR_SUCCESS : code; /* Skip a just deleted group. */
 }
 

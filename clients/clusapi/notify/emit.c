@@ -58,14 +58,13 @@ void notify_with_text(struct emitter *t, struct notice n, const char *text)
 void notify_with_object_ids(struct emitter *t, struct notice n, enum handle_kind kind,
                             const struct bytes *ids)
 {
-    struct bytes texts = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes texts = BYTES_INIT;
 
     for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++)
         wide_append(&texts, object_id_text(kind, ((const uint64_t *)(const void *)ids->data)[i],
                                            &t->arena));
     wide_append(&texts, "");
     emit_notice(t, n, texts.data, texts.len);
-    bytes_release(&texts);
 }
 
 /* ------------------------------------------------------------- properties */
@@ -132,7 +131,7 @@ void emit_rename(struct emitter *t, struct mirrored *o, const char *name)
 
 static void emit_membership_change(struct emitter *t)
 {
-    struct bytes info = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes info = BYTES_INIT;
     DWORD head[] = {TRUE, 0}; /* HasQuorum (no event arrives without it), and UpnodesSize. */
 
     bytes_append(&info, head, sizeof head);
@@ -143,7 +142,6 @@ static void emit_membership_change(struct emitter *t)
     memcpy(info.data, head, sizeof head);
     emit_notice(t, new_cluster_notice(t, CLUSTER_CHANGE_CLUSTER_MEMBERSHIP_V2), info.data,
                 info.len);
-    bytes_release(&info);
 }
 
 /* Get the type of a new group, if a registration of the notification port needs it. */
@@ -245,7 +243,7 @@ static void emit_dependents_change(struct emitter *t, const struct bytes *ids,
     for (size_t i = 0; i < ids->len / sizeof(uint64_t); i++) {
         uint64_t id = ((const uint64_t *)(const void *)ids->data)[i];
         const struct mirrored *provider = mirror_find(&t->mirror, HANDLE_RESOURCE, id);
-        struct bytes dependents = BYTES_INIT;
+        [[gnu::cleanup(bytes_release)]] struct bytes dependents = BYTES_INIT;
 
         if (provider == NULL || id_list_contains(other, id))
             continue;
@@ -257,17 +255,15 @@ static void emit_dependents_change(struct emitter *t, const struct bytes *ids,
             if (id_list_contains(&r->providers, id))
                 bytes_append(&dependents, &r->id, sizeof r->id);
         notify_with_object_ids(t, n, HANDLE_RESOURCE, &dependents);
-        bytes_release(&dependents);
     }
 }
 
 void emit_providers_change(struct emitter *t, struct mirrored *o, struct bytes *providers)
 {
-    struct bytes former = o->providers;
+    [[gnu::cleanup(bytes_release)]] struct bytes former = o->providers;
 
     o->providers = *providers;
     *providers = (struct bytes)BYTES_INIT;
     emit_dependents_change(t, &former, &o->providers);
     emit_dependents_change(t, &o->providers, &former);
-    bytes_release(&former);
 }

@@ -54,7 +54,7 @@ static void emit_owner_list_change(struct emitter *t, const struct mirrored *o)
     const struct value *now =
         queue_needs_notification_data(t->queue, t->source, &n) ? emitter_fetch_object(t, o) : NULL;
     const struct value *preferred = value_get(now, "preferred"), *possible = NULL;
-    struct bytes ids = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes ids = BYTES_INIT;
 
     if (now != NULL && o->kind == HANDLE_RESOURCE)
         list_possible_owners(t->session, now, &t->arena, &possible);
@@ -68,7 +68,6 @@ static void emit_owner_list_change(struct emitter *t, const struct mirrored *o)
             bytes_append(&ids, &node->id, sizeof node->id);
     }
     notify_with_object_ids(t, n, HANDLE_NODE, &ids);
-    bytes_release(&ids);
 }
 
 static void emit_dependency_change(struct emitter *t, struct mirrored *o)

@@ -167,7 +167,7 @@ uint32_t mirror_load(struct mirror *m, struct session *s)
 
     for (const enum handle_kind *kind = mirror_kinds; code == 0 && *kind != HANDLE_NONE; kind++) {
         const struct value *all = NULL;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         code = list_objects(s, *kind, LISTING_STATES_WITH_SETS, &a, &all);
         for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(all); i++)
@@ -176,7 +176,6 @@ uint32_t mirror_load(struct mirror *m, struct session *s)
             lookup_resource_ids(
                 m, value_get(&all->items[i], "providers"),
                 &mirror_find(m, *kind, value_number(&all->items[i], "id"))->providers);
-        arena_release(&a);
     }
     return code;
 }

@@ -144,7 +144,7 @@ DWORD WINAPI RegisterClusterResourceTypeNotifyV2(HCHANGE hChange, HCLUSTER hClus
 {
     struct object *cluster = handle_get(hCluster, HANDLE_CLUSTER);
     const char *name = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct type t;
 
     uint32_t code = cluster != NULL ? wide_to_utf8(resTypeName, NAME_BYTES_MAX, &a, &name)
@@ -154,7 +154,6 @@ DWORD WINAPI RegisterClusterResourceTypeNotifyV2(HCHANGE hChange, HCLUSTER hClus
     if (code == ERROR_SUCCESS)
         code = port_register(hChange, PORT_V2, hCluster, CLUSTER_OBJECT_TYPE_RESOURCE_TYPE, t.name,
                              (uint64_t)Flags, dwNotifyKey);
-    arena_release(&a);
     handled_release(cluster);
     return code;
 }

@@ -53,7 +53,8 @@ static void port_free(struct handled *h)
 /* Notify all ports that the handle of an object was closed. */
 static void ports_forget_handle(const void *handle)
 {
-    struct bytes open = BYTES_INIT; /* An array of retained pointers to the open ports. */
+    /* An array of retained pointers to the open ports. */
+    [[gnu::cleanup(bytes_release)]] struct bytes open = BYTES_INIT;
 
     pthread_mutex_lock(&ports.mutex);
     for (struct port *p = ports.first; p != NULL; p = p->next)
@@ -68,7 +69,6 @@ static void ports_forget_handle(const void *handle)
         queue_forget_handle(p->queue, handle);
         handled_release(p);
     }
-    bytes_release(&open);
 }
 
 void *port_open(enum port_version version)
@@ -139,7 +139,7 @@ static uint32_t register_port_for_object(struct port *p, const struct object *o,
                      (p->version == PORT_OF_BATCHES ? PORT_BATCHES : 0);
     const struct value *now;
     struct watch *watch = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = ERROR_SUCCESS;
 
     if (r->filter == 0 || (r->filter & ~valid) != 0 ||
@@ -161,7 +161,6 @@ static uint32_t register_port_for_object(struct port *p, const struct object *o,
         code = get_or_open_watch(p, o->session, &watch);
     if (code == ERROR_SUCCESS)
         code = watch_register(watch, r, o->handled.kind);
-    arena_release(&a);
     return code;
 }
 

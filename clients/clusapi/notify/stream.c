@@ -70,7 +70,7 @@ uint32_t stream_open(struct session *session, struct stream **ret)
 {
     struct stream *s = xcalloc(1, sizeof *s);
     const struct value *answer = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     pthread_mutex_init(&s->mutex, NULL);
     s->timeout_total_ms = session_lend(session, &s->connection);
@@ -84,7 +84,6 @@ uint32_t stream_open(struct session *session, struct stream **ret)
     } else {
         stream_free(s);
     }
-    arena_release(&a);
     return code;
 }
 

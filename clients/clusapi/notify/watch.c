@@ -35,14 +35,13 @@ static void watch_free(struct handled *h)
 static uint32_t fetch_newest_event_number(struct watch *w, unsigned wait_ms, uint64_t *ret)
 {
     const struct value *answer = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct call call = STREAM_NEWEST_CALL;
 
     call.within_ms = wait_ms;
     uint32_t code = session_call(w->emitter.session, &call, &a, &answer);
     if (code == ERROR_SUCCESS)
         *ret = newest_event_number_in_reply(answer);
-    arena_release(&a);
     return code;
 }
 
@@ -96,7 +95,7 @@ static void *watch_thread_main(void *data)
     for (enum stream_item item = STREAM_EVENT; item != STREAM_STOPPED;) {
         const struct value *value = NULL;
         struct mirror now = {0};
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         item = stream_next(w->stream, &a, &value);
         if (item == STREAM_GAP && !reload_object_cache(w, &now))
@@ -108,7 +107,6 @@ static void *watch_thread_main(void *data)
         pthread_cond_broadcast(&w->advanced);
         pthread_mutex_unlock(&w->mutex);
         mirror_release(&now);
-        arena_release(&a);
     }
     handled_release(w);
     return NULL;

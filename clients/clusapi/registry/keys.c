@@ -12,7 +12,7 @@ static uint32_t key_new(struct session *s, const char *path, bool may_change, RE
                         HKEY *ret)
 {
     const REGSAM writes = KEY_SET_VALUE | KEY_CREATE_SUB_KEY | GENERIC_WRITE | GENERIC_ALL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct object key = {.may_change = may_change && (desired & (writes | MAXIMUM_ALLOWED)) != 0,
                          .cluster_may_change = may_change,
                          .session = s};
@@ -23,7 +23,6 @@ static uint32_t key_new(struct session *s, const char *path, bool may_change, RE
         return access_refuse_change();
     key.name = arena_printf(&a, "%s", path);
     *ret = object_handle_new(HANDLE_KEY, &key);
-    arena_release(&a);
     return ERROR_SUCCESS;
 }
 
@@ -31,14 +30,13 @@ static HKEY open_object_key(void *handle, enum handle_kind kind, REGSAM desired)
 {
     struct object *o = handle_get(handle, kind);
     const struct value *now = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     HKEY key = NULL;
     uint32_t code = o != NULL ? object_fetch(o, &a, &now) : ERROR_INVALID_HANDLE;
 
     if (code == ERROR_SUCCESS)
         code = key_new(o->session, key_path_of(kind, value_number(now, "id"), &a), o->may_change,
                        desired, &key);
-    arena_release(&a);
     handled_release(o);
     return handle_or_error(code, key);
 }
@@ -77,7 +75,7 @@ HKEY WINAPI GetClusterResourceTypeKey(HCLUSTER hCluster, LPCWSTR lpszTypeName, R
 {
     struct object *o = handle_get(hCluster, HANDLE_CLUSTER);
     const char *name = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     HKEY key = NULL;
     struct type t;
 
@@ -87,7 +85,6 @@ HKEY WINAPI GetClusterResourceTypeKey(HCLUSTER hCluster, LPCWSTR lpszTypeName, R
         code = type_look_up(o->session, name, &a, &t);
     if (code == ERROR_SUCCESS)
         code = key_new(o->session, key_path_of_type(t.name, &a), o->may_change, samDesired, &key);
-    arena_release(&a);
     handled_release(o);
     return handle_or_error(code, key);
 }
@@ -326,10 +323,9 @@ LONG WINAPI ClusterRegSyncDatabase(HCLUSTER hCluster, DWORD flags)
 {
     const DWORD valid = CLUSREG_DATABASE_SYNC_WRITE_TO_ALL_NODES | CLUSREG_DATABASE_ISOLATE_READ;
     const struct value *cluster;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = (flags & ~valid) == 0 ? object_read(hCluster, HANDLE_CLUSTER, &a, &cluster)
                                           : ERROR_INVALID_PARAMETER;
 
-    arena_release(&a);
     return (LONG)code;
 }

@@ -238,7 +238,7 @@ static uint32_t write_stored_value(struct session *s, const struct key_step *ste
 
 uint32_t key_write(struct session *s, const struct key_step *step)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct shown shown;
     uint32_t code = fetch_properties_as_values(s, step->key, &a, &shown);
     const struct key_value *property = key_value_find(&shown.content, step->value.name);
@@ -248,19 +248,17 @@ uint32_t key_write(struct session *s, const struct key_step *step)
             property != NULL ? property_write(&shown, property, step) : write_stored_value(s, step);
     else if (code == ERROR_FILE_NOT_FOUND)
         code = ERROR_KEY_DELETED;
-    arena_release(&a);
     return code;
 }
 
 uint32_t check_step_targets_property(struct session *s, const struct key_step *step, bool *ret)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct shown shown = {0};
     uint32_t code = step->value.name != NULL ? fetch_properties_as_values(s, step->key, &a, &shown)
                                              : ERROR_SUCCESS;
 
     *ret = key_value_find(&shown.content, step->value.name) != NULL;
-    arena_release(&a);
     return code == ERROR_FILE_NOT_FOUND ? ERROR_KEY_DELETED : code;
 }
 

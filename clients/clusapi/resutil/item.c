@@ -125,7 +125,7 @@ uint32_t item_add_to_property_list(const RESUTIL_PROPERTY_ITEM *item, struct pro
     struct proplist_value values[2] = {value};
     const char *name = NULL;
     WCHAR *expanded = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (value.len == 0)
         values[0] = make_item_value(item, L"",
@@ -140,7 +140,6 @@ uint32_t item_add_to_property_list(const RESUTIL_PROPERTY_ITEM *item, struct pro
     if (code == ERROR_SUCCESS)
         code = proplist_add_values(list, name, values, expanded != NULL ? 2 : 1);
     LocalFree(expanded);
-    arena_release(&a);
     return code;
 }
 

@@ -12,12 +12,11 @@ BOOL WINAPI ResUtilIsPathValid(LPCWSTR pszPath)
 DWORD WINAPI ResUtilCreateDirectoryTree(LPCWSTR pszPath)
 {
     const char *path = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = wide_to_utf8(pszPath, PATH_MAX, &a, &path);
 
     for (size_t i = 1; code == ERROR_SUCCESS && i < strlen(path); i++)
         if (path[i] == '/' && mkdir(arena_strndup(&a, path, i), 0777) != 0 && errno != EEXIST)
             code = error_from_errno(errno);
-    arena_release(&a);
     return code;
 }

@@ -43,7 +43,7 @@ static HRESOURCE open_dependency(HANDLE handle, const struct criteria *q, bool r
     struct object *self = handle_get(handle, HANDLE_RESOURCE);
     const struct value *provider = NULL;
     HRESOURCE opened = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code =
         self != NULL ? find_dependency(self, q, recurses, &a, &provider) : ERROR_INVALID_HANDLE;
 
@@ -54,7 +54,6 @@ static HRESOURCE open_dependency(HANDLE handle, const struct criteria *q, bool r
                                        access, NULL);
         CloseCluster(cluster);
     }
-    arena_release(&a);
     handled_release(self);
     return handle_or_error(code, opened);
 }
@@ -127,7 +126,7 @@ static uint32_t copy_dependency_properties(HRESOURCE handle, LPCWSTR type,
                                            const struct text_output *texts, size_t count)
 {
     struct object *self = handle_get(handle, HANDLE_RESOURCE);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct subject of = {.kind = HANDLE_RESOURCE, .arena = &a};
     struct proplist_builder list;
 
@@ -149,7 +148,6 @@ static uint32_t copy_dependency_properties(HRESOURCE handle, LPCWSTR type,
         code = text_code != ERROR_SUCCESS ? text_code : code;
     }
     proplist_builder_release(&list);
-    arena_release(&a);
     handled_release(self);
     return code;
 }

@@ -28,7 +28,7 @@ static BOOL resource_matches(HRESOURCE handle, const struct criteria *q)
 {
     struct object *o = handle_get(handle, HANDLE_RESOURCE);
     const struct value *resource = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool is = false;
     uint32_t code = o != NULL ? object_fetch(o, &a, &resource) : ERROR_INVALID_HANDLE;
 
@@ -36,7 +36,6 @@ static BOOL resource_matches(HRESOURCE handle, const struct criteria *q)
         code = match_resource_criteria(o->session, q, resource, &a, &is);
     if (code != ERROR_SUCCESS)
         SetLastError(code);
-    arena_release(&a);
     handled_release(o);
     return is;
 }
@@ -67,7 +66,7 @@ DWORD WINAPI ResUtilGetResourceName(HRESOURCE hResource, PWSTR pszResourceName,
                                     DWORD *pcchResourceNameInOut)
 {
     const struct value *resource = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = pcchResourceNameInOut != NULL
                         ? object_read(hResource, HANDLE_RESOURCE, &a, &resource)
                         : ERROR_INVALID_PARAMETER;
@@ -76,7 +75,6 @@ DWORD WINAPI ResUtilGetResourceName(HRESOURCE hResource, PWSTR pszResourceName,
         code = wide_copy_out(value_text(resource, "name"), pszResourceName, pcchResourceNameInOut);
         *pcchResourceNameInOut += 1;
     }
-    arena_release(&a);
     return code;
 }
 
@@ -147,7 +145,7 @@ static DWORD walk_objects(const struct walk *w, LPCWSTR type)
     struct object *cluster = handle_get(w->cluster, HANDLE_CLUSTER);
     struct object *self = handle_get(w->self, w->kind);
     const struct value *all = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = ERROR_INVALID_PARAMETER;
 
     if (w->resource != NULL || w->resource_ex != NULL || w->group != NULL)
@@ -156,7 +154,6 @@ static DWORD walk_objects(const struct walk *w, LPCWSTR type)
     for (uint32_t i = 0; code == ERROR_SUCCESS && i < array_length(all); i++)
         if (self == NULL || value_number(&all->items[i], "id") != self->id)
             code = visit_object(w, &all->items[i], &a);
-    arena_release(&a);
     handled_release(self);
     handled_release(cluster);
     return code == ERROR_NO_MORE_ITEMS ? ERROR_SUCCESS : code;

@@ -6,15 +6,13 @@
 DWORD WINAPI ResUtilEnumProperties(const PRESUTIL_PROPERTY_ITEM table, LPWSTR buffer, DWORD size,
                                    LPDWORD ret_returned, LPDWORD ret_required)
 {
-    struct bytes names = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes names = BYTES_INIT;
 
     for (const RESUTIL_PROPERTY_ITEM *item = table; item != NULL && item->Name != NULL; item++)
         bytes_append(&names, item->Name, (wcslen(item->Name) + 1) * sizeof(WCHAR));
     wide_append(&names, "");
-    DWORD code = copy_out_with_size(table != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS, &names,
-                                    buffer, size, ret_returned, ret_required);
-    bytes_release(&names);
-    return code;
+    return copy_out_with_size(table != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS, &names, buffer,
+                              size, ret_returned, ret_required);
 }
 
 DWORD WINAPI ResUtilGetPropertyFormats(const PRESUTIL_PROPERTY_ITEM table, PVOID buffer, DWORD size,
@@ -22,7 +20,7 @@ DWORD WINAPI ResUtilGetPropertyFormats(const PRESUTIL_PROPERTY_ITEM table, PVOID
 {
     uint32_t code = table != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS;
     struct proplist_builder formats;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     proplist_builder_init(&formats, PROPLIST_WCHAR);
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++) {
@@ -33,7 +31,6 @@ DWORD WINAPI ResUtilGetPropertyFormats(const PRESUTIL_PROPERTY_ITEM table, PVOID
     }
     code = copy_out_with_size(code, &formats.bytes, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&formats);
-    arena_release(&a);
     return code;
 }
 
@@ -66,7 +63,7 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
 {
     struct proplist_property p;
     struct proplist all = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (table == NULL)
         return ERROR_BAD_ARGUMENTS;
@@ -86,7 +83,6 @@ DWORD WINAPI ResUtilVerifyPropertyTable(const PRESUTIL_PROPERTY_ITEM table, PVOI
         if (item != NULL)
             code = set_block_value(item, block, p.value, true);
     }
-    arena_release(&a);
     return code;
 }
 

@@ -52,12 +52,11 @@ static uint32_t add_property_from_registry(HKEY key, const RESUTIL_PROPERTY_ITEM
                                            struct proplist_builder *list)
 {
     struct proplist_value value;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = item != NULL ? item_read(key, item, &a, &value) : ERROR_BAD_ARGUMENTS;
 
     if (code == ERROR_SUCCESS || code == ERROR_FILE_NOT_FOUND)
         code = item_add_to_property_list(item, value, list);
-    arena_release(&a);
     return code;
 }
 
@@ -67,7 +66,7 @@ static uint32_t add_values_not_in_table(HKEY handle, const RESUTIL_PROPERTY_ITEM
 {
     struct object *key = handle_get(handle, HANDLE_KEY);
     struct key_content content = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code =
         key != NULL ? key_list(key->session, key->name, &a, &content) : ERROR_INVALID_HANDLE;
 
@@ -79,7 +78,6 @@ static uint32_t add_values_not_in_table(HKEY handle, const RESUTIL_PROPERTY_ITEM
         if (read.value.data != NULL)
             key_value_add_to_list(&read.value, list);
     }
-    arena_release(&a);
     handled_release(key);
     return code;
 }
@@ -144,7 +142,7 @@ DWORD WINAPI ResUtilAddUnknownProperties(HKEY key, const PRESUTIL_PROPERTY_ITEM 
 DWORD WINAPI ResUtilEnumPrivateProperties(HKEY key, LPWSTR buffer, DWORD size, LPDWORD ret_returned,
                                           LPDWORD ret_required)
 {
-    struct bytes names = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes names = BYTES_INIT;
     struct proplist_builder list;
 
     proplist_builder_init(&list, PROPLIST_WCHAR);
@@ -152,7 +150,6 @@ DWORD WINAPI ResUtilEnumPrivateProperties(HKEY key, LPWSTR buffer, DWORD size, L
     append_property_names(&list, &names);
     code = copy_out_with_size(code, &names, buffer, size, ret_returned, ret_required);
     proplist_builder_release(&list);
-    bytes_release(&names);
     return code;
 }
 
@@ -195,7 +192,7 @@ DWORD WINAPI ResUtilGetPropertiesToParameterBlock(HKEY key, const PRESUTIL_PROPE
                                                   LPWSTR *ret_faulty)
 {
     uint32_t code = table != NULL && block != NULL ? ERROR_SUCCESS : ERROR_BAD_ARGUMENTS;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     for (const RESUTIL_PROPERTY_ITEM *item = table; code == 0 && item->Name != NULL; item++) {
         struct proplist_value value;
@@ -212,7 +209,6 @@ DWORD WINAPI ResUtilGetPropertiesToParameterBlock(HKEY key, const PRESUTIL_PROPE
         if (ret_faulty != NULL)
             *ret_faulty = code != ERROR_SUCCESS ? item->Name : NULL;
     }
-    arena_release(&a);
     return code;
 }
 

@@ -154,7 +154,7 @@ static errno_t format_int(enum width w, unsigned value, bool is_negative, void *
 {
     char digits[sizeof value * CHAR_BIT + 2] = "";
     char *first = digits + sizeof digits - 1;
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (radix < 2 || radix > 36)
         return fail_and_clear_buffer(w, to, size, EINVAL);
@@ -167,9 +167,7 @@ static errno_t format_int(enum width w, unsigned value, bool is_negative, void *
     if (is_negative)
         *--first = '-';
     text_append_narrow_string(w, &text, first);
-    errno_t errnum = copy_text(w, to, size, false, text.data, text.len / w);
-    bytes_release(&text);
-    return errnum;
+    return copy_text(w, to, size, false, text.data, text.len / w);
 }
 
 errno_t _itow_s(int value, wchar_t *to, size_t size, int radix)

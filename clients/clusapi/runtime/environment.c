@@ -11,13 +11,12 @@
 /* Copy the narrow `text` to `to` in width `w`, if it fits with its NUL. Returns its length. */
 static DWORD text_copy_out(enum width w, const char *text, void *to, DWORD size)
 {
-    struct bytes units = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes units = BYTES_INIT;
 
     text_append_narrow_string(w, &units, text);
     size_t len = units.len / w;
     if (to != NULL && len < size)
         text_write_chars(w, to, 0, units.data, len);
-    bytes_release(&units);
     return (DWORD)len;
 }
 
@@ -89,7 +88,7 @@ BOOL WINAPI SetEnvironmentVariableW(LPCWSTR lpName, LPCWSTR lpValue)
 
 static DWORD expand_variables(enum width w, const char *at, void *to, DWORD size)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (at == NULL)
         return (DWORD)fail(ERROR_INVALID_PARAMETER);
@@ -104,7 +103,6 @@ static DWORD expand_variables(enum width w, const char *at, void *to, DWORD size
     }
     text_append_char(NARROW, &text, 0);
     DWORD len = text_copy_out(w, (const char *)text.data, to, size);
-    bytes_release(&text);
     return len + 1;
 }
 
@@ -166,7 +164,7 @@ BOOL WINAPI GetComputerNameExA(COMPUTER_NAME_FORMAT NameType, LPSTR lpBuffer, LP
 static DWORD temp_path_get(enum width w, void *to, DWORD size)
 {
     const char *directory = getenv("TMPDIR");
-    struct bytes path = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes path = BYTES_INIT;
 
     if (directory == NULL || directory[0] == '\0')
         directory = "/tmp";
@@ -175,7 +173,6 @@ static DWORD temp_path_get(enum width w, void *to, DWORD size)
         text_append_char(NARROW, &path, '/');
     text_append_char(NARROW, &path, '\0');
     DWORD len = text_copy_out(w, (const char *)path.data, to, size);
-    bytes_release(&path);
     return to != NULL && len < size ? len : len + 1;
 }
 

@@ -176,7 +176,7 @@ static void pad_to_field_width(struct formatter *f, const struct conversion *c, 
         return;
     size_t missing = (size_t)c->width - size / f->w;
     bool is_left = strchr(c->flags, '-') != NULL;
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     if (!is_left && size > 0) {
         bytes_append(&text, f->out->data + start, size);
         f->out->len = start;
@@ -184,7 +184,6 @@ static void pad_to_field_width(struct formatter *f, const struct conversion *c, 
     for (size_t i = 0; i < missing; i++)
         text_append_char(f->w, f->out, ' ');
     bytes_append(f->out, text.data, text.len);
-    bytes_release(&text);
 }
 
 static void print_string_argument(struct formatter *f, const struct conversion *c)

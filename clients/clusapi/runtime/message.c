@@ -82,7 +82,7 @@ static DWORD_PTR insert_value(const struct message_builder *m, unsigned number)
 /* Append one formatted value; %s and %c in `format` follow the caller's character width. */
 static bool value_append(struct message_builder *m, const wchar_t *format, ...)
 {
-    struct bytes narrow = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes narrow = BYTES_INIT;
     char *narrow_format = encoding_narrow(format);
     struct bytes *out = m->w == WIDE ? &m->text : &narrow;
     const void *used = m->w == WIDE ? (const void *)format : narrow_format;
@@ -90,7 +90,6 @@ static bool value_append(struct message_builder *m, const wchar_t *format, ...)
 
     WITH_ARGUMENTS(len, format, format_append(out, m->w, HOLDFAST_KINDS_WINDOWS, used, arguments));
     encoding_append_wide(&m->text, (const char *)narrow.data, narrow.len, SIZE_MAX);
-    bytes_release(&narrow);
     free(narrow_format);
     return len >= 0;
 }
@@ -158,7 +157,7 @@ static DWORD message_build(struct message_builder *m, const void *source, DWORD 
 static DWORD message_format(struct message_builder m, const void *source, DWORD id, void *to,
                             size_t size)
 {
-    struct bytes narrow = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes narrow = BYTES_INIT;
     DWORD code = to == NULL ? ERROR_INVALID_PARAMETER : message_build(&m, source, id);
 
     if (m.w == NARROW)
@@ -176,7 +175,6 @@ static DWORD message_format(struct message_builder m, const void *source, DWORD 
         code = ERROR_INSUFFICIENT_BUFFER;
     if (code == ERROR_SUCCESS)
         text_write_chars(m.w, to, 0, text->data, len);
-    bytes_release(&narrow);
     bytes_release(&m.text);
     return code == ERROR_SUCCESS ? (DWORD)len : (DWORD)fail(code);
 }

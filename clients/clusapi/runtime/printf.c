@@ -12,7 +12,7 @@ enum { WSPRINTF_SIZE = 1024 };
  * which keeps puts() working, unless other code has made the stream wide. */
 static bool stream_write(FILE *stream, enum width w, const void *text, size_t len)
 {
-    struct bytes other = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes other = BYTES_INIT;
     bool written = true;
 
     if (len == 0)
@@ -32,19 +32,17 @@ static bool stream_write(FILE *stream, enum width w, const void *text, size_t le
     for (size_t i = 0; target == WIDE && written && i < len; i++)
         written = fputwc(text_char_at(WIDE, text, i), stream) != WEOF;
     funlockfile(stream);
-    bytes_release(&other);
     return written;
 }
 
 static int stream_print(FILE *stream, enum width w, holdfast_kinds kinds, const void *format,
                         va_list arguments)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     int len = format_append(&text, w, kinds, format, arguments);
 
     if (len > 0 && !stream_write(stream, w, text.data, (size_t)len))
         len = -1;
-    bytes_release(&text);
     return len;
 }
 
@@ -52,12 +50,11 @@ static int stream_print(FILE *stream, enum width w, holdfast_kinds kinds, const 
 static int buffer_print(void *to, size_t size, enum width w, holdfast_kinds kinds,
                         const void *format, va_list arguments)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     int len = format_append(&text, w, kinds, format, arguments);
 
     if (size > 0)
         text_write_chars(w, to, 0, text.data, len < 0 ? 0 : min((size_t)len, size - 1));
-    bytes_release(&text);
     return len;
 }
 
@@ -91,7 +88,7 @@ static int print_to_buffer_checked(void *to, size_t size, size_t count, enum wid
 static int print_like_windows_snprintf(void *to, size_t size, enum width w, const void *format,
                                        va_list arguments)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     int len = format_append(&text, w, WINDOWS, format, arguments);
 
     if (len >= 0 && to != NULL) {
@@ -101,7 +98,6 @@ static int print_like_windows_snprintf(void *to, size_t size, enum width w, cons
             memcpy(to, text.data, size * w);
         len = (size_t)len <= size ? len : -1;
     }
-    bytes_release(&text);
     return len;
 }
 

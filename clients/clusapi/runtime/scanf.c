@@ -69,23 +69,21 @@ static const wchar_t *format_translate(struct bytes *out, const wchar_t *at, hol
 
 int holdfast_kinds_swscanf(holdfast_kinds kinds, const wchar_t *text, const wchar_t *format, ...)
 {
-    struct bytes translated = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes translated = BYTES_INIT;
     int count;
 
     WITH_ARGUMENTS(count, format,
                    vswscanf(text, format_translate(&translated, format, kinds), arguments));
-    bytes_release(&translated);
     return count;
 }
 
 int holdfast_kinds_fwscanf(holdfast_kinds kinds, FILE *stream, const wchar_t *format, ...)
 {
-    struct bytes translated = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes translated = BYTES_INIT;
     int count;
 
     WITH_ARGUMENTS(count, format,
                    vfwscanf(stream, format_translate(&translated, format, kinds), arguments));
-    bytes_release(&translated);
     return count;
 }
 
@@ -121,7 +119,7 @@ static const wchar_t *parse_next_conversion(struct step *s, enum width w, const 
 /* Store scanned text in the caller's buffer; false if it does not fit. %c stores no NUL. */
 static bool store_scanned_text(const struct step *s, const wchar_t *text, void *to, unsigned size)
 {
-    struct bytes units = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes units = BYTES_INIT;
 
     if (s->width == WIDE)
         append_wide(&units, text, wcslen(text));
@@ -134,7 +132,6 @@ static bool store_scanned_text(const struct step *s, const wchar_t *text, void *
         memcpy(to, units.data, units.len);
     else if (size > 0)
         text_write_chars(s->width, to, 0, NULL, 0);
-    bytes_release(&units);
     return fits;
 }
 

@@ -71,13 +71,12 @@ static HRESULT copy_string(const struct target *t, bool appends, const void *fro
 
 static HRESULT print_to_target_buffer(const struct target *t, const void *format, va_list arguments)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (format == NULL || buffer_capacity_in_chars(t) == 0)
         return copy_string(t, false, NULL, 0);
     int len = format_append(&text, t->w, HOLDFAST_KINDS_WINDOWS, format, arguments);
     HRESULT result = store_text(t, 0, text.data, len < 0 ? 0 : (size_t)len);
-    bytes_release(&text);
     return len < 0 ? STRSAFE_E_INVALID_PARAMETER : result;
 }
 

@@ -41,7 +41,7 @@ static struct value copy_bytes(struct arena *a, const void *data, size_t len)
 
 static struct value encode_record(struct arena *a, const struct roll_record *record)
 {
-    struct bytes json = BYTES_INIT, wide = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes json = BYTES_INIT, wide = BYTES_INIT;
     struct value map = TREE_MAP;
 
     tree_put(a, &map, "begun_ms", tree_uint(record->begun_ms));
@@ -69,10 +69,7 @@ static struct value encode_record(struct arena *a, const struct roll_record *rec
     json_write(&json, &map);
     proplist_text_from_utf8((const char *)json.data, json.len, PROPLIST_UTF16, &wide);
     bytes_append(&wide, "\0", PROPLIST_UTF16);
-    struct value data = copy_bytes(a, wide.data, wide.len);
-    bytes_release(&wide);
-    bytes_release(&json);
-    return data;
+    return copy_bytes(a, wide.data, wide.len);
 }
 
 static bool decode_record(struct arena *a, const struct value *data, struct roll_record *ret)

@@ -256,13 +256,10 @@ bool item_is_same_on_all_nodes(const struct web *web, const struct value *item)
 
 bool node_is_absent(const struct web *web, const char *name)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *node;
     const char *why;
     uint32_t code = read_replica(web, "node.get", name, &a, &node, &why);
-    bool is_gone = code == 0 ? value_is_str(value_get(node, "state"), "Down")
-                             : code == ERROR_CLUSTER_NODE_NOT_FOUND;
-
-    arena_release(&a);
-    return is_gone;
+    return code == 0 ? value_is_str(value_get(node, "state"), "Down")
+                     : code == ERROR_CLUSTER_NODE_NOT_FOUND;
 }

@@ -59,7 +59,7 @@ void expiry_report(const struct web *web, struct expiry_report *last)
 {
     time_t expiry = certificate_get_expiry_if_near(web->certificate);
     struct change now = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *stored;
 
     if (expiry == last->expiry && clock_boot_ms() < last->again_ms)
@@ -72,5 +72,4 @@ void expiry_report(const struct web *web, struct expiry_report *last)
         code = write_stored_expiry(web, &a, text);
     bool is_transient = code == ERROR_TIMEOUT || error_is_transient(code);
     *last = (struct expiry_report){expiry, clock_boot_ms() + (is_transient ? RETRY_MS : REPEAT_MS)};
-    arena_release(&a);
 }

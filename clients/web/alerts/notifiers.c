@@ -151,8 +151,8 @@ static const char *run_program(const struct programs *p, const char *path, char 
 unsigned run_alert_programs(const struct programs *p, const struct value *message)
 {
     const char *id = value_text(message, "id"), *state = value_text(message, "state");
-    struct arena a = {0};
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     char **environment = build_alert_environment(message, &a);
     unsigned delivered = 0;
 
@@ -167,7 +167,5 @@ unsigned run_alert_programs(const struct programs *p, const struct value *messag
             log_warn("alerts", "%s %s: %s %s", id, state, p->paths[i], fault);
         delivered += fault == NULL;
     }
-    bytes_release(&text);
-    arena_release(&a);
     return delivered;
 }

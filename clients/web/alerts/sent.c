@@ -122,7 +122,7 @@ uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock, uin
     struct send_lock next = {lock->number + 1, hold_ms};
     struct stored_lock from = lock_encode(*lock), to = lock_encode(next);
     struct value steps = TREE_ARRAY;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct message m;
     struct sink *s = message_begin(&m);
     const struct value *answer;
@@ -145,7 +145,6 @@ uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock, uin
         daemon_link_call(link, NULL, "registry.write", params, LINK_READ_MS, &a, &answer, &why);
     if (code == 0)
         *lock = next;
-    arena_release(&a);
     message_release(&m);
     return code;
 }

@@ -31,7 +31,7 @@ struct value local_sent_alerts_read(const struct local_ledger *l, struct arena *
 
 void local_sent_alerts_write(struct local_ledger *l, const char *key, const struct value *message)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct value sent = local_sent_alerts_read(l, &a), kept = TREE_MAP;
     struct msgpack_sink m;
 
@@ -44,5 +44,4 @@ void local_sent_alerts_write(struct local_ledger *l, const char *key, const stru
     msgpack_sink_init(&m, &l->sent);
     sink_value(&m.sink, &kept);
     web_file_store(l->path, &l->sent);
-    arena_release(&a);
 }

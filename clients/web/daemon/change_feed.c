@@ -72,7 +72,7 @@ static void publish_events(struct changes *c)
 
     for (uint64_t now_ms; code == 0 && (now_ms = clock_boot_ms()) < end_ms;) {
         struct change next = c->now;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const struct value *event;
         const char *method;
 
@@ -82,7 +82,6 @@ static void publish_events(struct changes *c)
             next.index = value_number(event, "index");
             publish_change(c, next);
         }
-        arena_release(&a);
     }
 }
 
@@ -115,7 +114,7 @@ static void connect_and_follow_events(struct changes *c)
 {
     struct change gone = {.index = c->now.index};
     const char *message = "";
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct client *client;
     uint32_t code = daemon_link_force_connect(c->link, &a, &client, &message);
 
@@ -130,7 +129,6 @@ static void connect_and_follow_events(struct changes *c)
     snprintf(gone.why, sizeof gone.why, "%s", message);
     if (c->now.daemon || strcmp(gone.why, c->now.why) != 0)
         publish_change(c, gone);
-    arena_release(&a);
 }
 
 static void *change_feed_thread(void *user)

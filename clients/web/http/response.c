@@ -100,7 +100,7 @@ static bool accepts_gzip(const struct exchange *x)
 
 void request_compress(struct request *r)
 {
-    struct bytes packed = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes packed = BYTES_INIT;
     z_stream z = {.next_in = r->answer.data, .avail_in = (uInt)r->answer.len};
 
     if (r->answer.len < COMPRESS_FROM_BYTES)
@@ -118,7 +118,6 @@ void request_compress(struct request *r)
         http_add_header(&r->x, "Content-Encoding", "gzip");
     }
     deflateEnd(&z);
-    bytes_release(&packed);
 }
 
 static struct MHD_Response *response_make(struct request *r)

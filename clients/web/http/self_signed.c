@@ -151,7 +151,7 @@ static int generate_certificate_pem(const char *path, const struct names *names,
 
 bool self_signed_ensure(const char *path, const struct names *names)
 {
-    struct bytes pem = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes pem = BYTES_INIT;
 
     if (certificate_is_reusable(path, names))
         return true;
@@ -162,6 +162,5 @@ bool self_signed_ensure(const char *path, const struct names *names)
     if (made)
         log_info("web",
                  "generated a self-signed certificate: browsers will ask whether to trust it");
-    bytes_release(&pem);
     return made;
 }

@@ -149,12 +149,10 @@ bool cluster_session_find(struct exchange *x, const struct key_id *id, struct se
 bool cluster_session_is_valid(const struct web *web, const struct key_id *id)
 {
     struct shared_session s;
-    struct arena a = {0};
-    bool holds = local_session_state(web, id) != SESSION_CLOSED &&
-                 load_session(web->link, id, false, &a, &s) != ERROR_NOT_FOUND;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    arena_release(&a);
-    return holds;
+    return local_session_state(web, id) != SESSION_CLOSED &&
+           load_session(web->link, id, false, &a, &s) != ERROR_NOT_FOUND;
 }
 
 bool cluster_session_begin(struct exchange *x, struct session *s)
@@ -268,7 +266,7 @@ void *session_sweeper_thread(void *data)
 
     while (sleep_unless_stopping(web, SWEEP_MS)) {
         struct shared_session *all;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         unsigned count = shared_sessions_list(web->link, &a, &all);
         bool helper_works = true;
 
@@ -283,7 +281,6 @@ void *session_sweeper_thread(void *data)
             else if (helper_works && all[i].expires_ms > clock_wall_ms())
                 helper_works = record_local_account(web, &all[i], &a) == NULL;
         }
-        arena_release(&a);
     }
     return NULL;
 }

@@ -76,7 +76,7 @@ static void save_cache(const struct role_cache *v)
 {
     const struct file_options options = {
         .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_NOTHING};
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     for (const struct entry *e = v->all; e < v->all + v->count; e++)
         bytes_printf(&text, "%s %s %" PRIu64 " %s\n", e->id.text, role_name(e->cached_role.role),
@@ -85,7 +85,6 @@ static void save_cache(const struct role_cache *v)
         log_warn("login", "cannot write %s: %m", v->path);
         unlink(v->path);
     }
-    bytes_release(&text);
 }
 
 static struct web_user_id make_user_id(const struct web_user *user)

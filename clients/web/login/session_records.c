@@ -63,14 +63,13 @@ static void save_session_records(const struct session_records *n)
 {
     const struct file_options options = {
         .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_DIRECTORY};
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     for (const struct session_record *e = n->all; e < n->all + n->count; e++)
         bytes_printf(&text, "%s %u %" PRIu64 " %" PRIu64 "\n", key_id_text(&e->id).text,
                      (unsigned)e->state, e->stamp, e->expires_ms);
     if (!file_replace(n->path, text.data, text.len, options))
         log_warn("login", "cannot write %s: %m", n->path);
-    bytes_release(&text);
 }
 
 static struct session_record *find_session_record(struct session_records *n,

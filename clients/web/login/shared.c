@@ -30,14 +30,13 @@ struct shared_replica shared_replica(struct daemon_link *link)
 {
     struct shared_replica replica = {0};
     const struct value *cluster;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (call_daemon(link, "cluster.get", STALE_READ, &a, &cluster) == 0) {
         replica.index = value_number(cluster, "index");
         replica.can_share = value_number(cluster, "level") >= SHARED_LEVEL &&
                             value_is_true(value_get(cluster, "copy"), "quorum");
     }
-    arena_release(&a);
     return replica;
 }
 
@@ -142,8 +141,8 @@ static bool write_registry_steps(struct daemon_link *link, struct value steps, s
 
 bool shared_session_add(struct daemon_link *link, const struct shared_session *s)
 {
-    struct arena a = {0};
-    struct bytes data = session_encode(s);
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
+    [[gnu::cleanup(bytes_release)]] struct bytes data = session_encode(s);
     struct value steps = TREE_ARRAY, set = build_registry_step(&a, "set", &s->id);
     struct shared_session *all;
     unsigned count = shared_sessions_list(link, &a, &all), own = 1, kept = 1;
@@ -158,19 +157,14 @@ bool shared_session_add(struct daemon_link *link, const struct shared_session *s
     tree_put(&a, &set, "type", tree_uint(REG_BINARY_TYPE));
     tree_put(&a, &set, "data", (struct value){VALUE_BIN, (uint32_t)data.len, .bin = data.data});
     tree_append(&a, &steps, set);
-    bool stored = write_registry_steps(link, steps, &a);
-    bytes_release(&data);
-    arena_release(&a);
-    return stored;
+    return write_registry_steps(link, steps, &a);
 }
 
 bool shared_session_remove(struct daemon_link *link, const struct key_id *id)
 {
     struct value steps = TREE_ARRAY;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     tree_append(&a, &steps, build_registry_step(&a, "delete", id));
-    bool stored = write_registry_steps(link, steps, &a);
-    arena_release(&a);
-    return stored;
+    return write_registry_steps(link, steps, &a);
 }

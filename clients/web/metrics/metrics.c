@@ -31,7 +31,7 @@ struct scrape {
 static uint32_t add_metrics_page(struct scrape *s, uint64_t *after)
 {
     uint64_t now_ms = clock_boot_ms();
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const struct value *answer;
     const char *message = "";
 
@@ -50,7 +50,6 @@ static uint32_t add_metrics_page(struct scrape *s, uint64_t *after)
         add_group_metrics(&s->exposition, answer);
         *after = value_number(answer, "next");
     }
-    arena_release(&arena);
     return code;
 }
 

@@ -83,7 +83,7 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
                        struct arena *a, const struct value **ret)
 {
     const struct method *m = method_find(method, false);
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     struct call_params more = {0};
     const char *message = "";
     /* Count the replies so far against the memory limit: an export holds thousands. Skip that once
@@ -108,7 +108,6 @@ uint32_t rest_try_call(struct rest *r, const char *method, const struct value *p
             break;
         sleep_ms(BUSY_PAUSE_MS);
     }
-    bytes_release(&encoded);
     if (code != 0)
         r->message = build_problem_detail(r, code, message, params);
     if (m->does == CHANGES && r->client != NULL)

@@ -66,7 +66,7 @@ static const char *read_comparable_fields(struct rest *r, uint32_t *ret_code)
 {
     const struct comparison *w = comparisons;
     struct value named = rest_build_name_params(r->arena, value_text(&r->params, "name"));
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     const struct value *object;
 
     while (strncmp(r->method->name, w->calls, strlen(w->calls)) != 0)
@@ -79,9 +79,7 @@ static const char *read_comparable_fields(struct rest *r, uint32_t *ret_code)
         return NULL;
     for (const char *const *field = w->fields; *field != NULL; field++)
         write_stable_fields(value_get(object, *field), &text);
-    const char *copy = arena_strndup(r->arena, (const char *)text.data, text.len);
-    bytes_release(&text);
-    return copy;
+    return arena_strndup(r->arena, (const char *)text.data, text.len);
 }
 
 /* Return whether the parameters `v` may have changed a secret. Secrets read back masked, so assume
@@ -91,11 +89,10 @@ static bool may_set_secret(struct rest *r, const struct value *v, const char *af
     if (v == NULL || strstr(after, SECRET_MASK) == NULL)
         return false;
     if (v->type == VALUE_STR) {
-        struct bytes text = BYTES_INIT;
+        [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
         json_write(&text, v);
         bool shown = v->len == 0 || memmem(after, strlen(after), text.data, text.len) != NULL;
-        bytes_release(&text);
         return !shown;
     }
     for (uint32_t i = 0; (v->type == VALUE_ARRAY || v->type == VALUE_MAP) && i < v->len; i++)
@@ -133,7 +130,7 @@ static void answer_dry_run(struct rest *r)
 uint64_t rest_derive_idempotency_id(struct rest *r, const char *action)
 {
     const char *key = http_header(r->x, "Idempotency-Key");
-    struct bytes identity = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes identity = BYTES_INIT;
     uint8_t digest[32];
 
     if (key == NULL || key[0] == '\0')
@@ -141,7 +138,6 @@ uint64_t rest_derive_idempotency_id(struct rest *r, const char *action)
     bytes_printf(&identity, "%s\n%s\n%s\n", r->x->user.name, key, action);
     json_write(&identity, &r->params);
     (void)gnutls_hash_fast(GNUTLS_DIG_SHA256, identity.data, identity.len, digest);
-    bytes_release(&identity);
     return big_endian(digest, sizeof(uint64_t)) | 1; /* Never 0, which means no client ID. */
 }
 

@@ -137,7 +137,7 @@ void rest_run_drill(struct rest *r)
 static void send_last_drill(struct rest *r, bool cancels)
 {
     const char *node = value_text(&r->params, "name");
-    struct bytes report = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes report = BYTES_INIT;
 
     if (last_drill_read(r->x->web->last_drill, node, cancels, &report))
         http_answer_bytes(r->x, 200, "application/json", &report);
@@ -146,7 +146,6 @@ static void send_last_drill(struct rest *r, bool cancels)
                      "this server has no drill of %.200s: it keeps only the last drill that it has "
                      "run itself",
                      node);
-    bytes_release(&report);
 }
 
 void rest_read_drill(struct rest *r)

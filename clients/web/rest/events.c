@@ -65,7 +65,7 @@ static bool has_quorum(struct follower *f, struct arena *a)
 static bool wait_for_next_events(void *state, struct bytes *out)
 {
     struct follower *f = state;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = 0;
 
     if (!f->has_begun)
@@ -81,11 +81,9 @@ static bool wait_for_next_events(void *state, struct bytes *out)
     }
     if (out->len > 0)
         f->received_ms = clock_boot_ms();
-    bool goes_on = (code == 0 || code == ERROR_TIMEOUT) &&
-                   change_feed_wait(f->changes, 0, &(struct change){0}) &&
-                   (clock_boot_ms() - f->received_ms < SILENCE_MS || has_quorum(f, &a));
-    arena_release(&a);
-    return goes_on;
+    return (code == 0 || code == ERROR_TIMEOUT) &&
+           change_feed_wait(f->changes, 0, &(struct change){0}) &&
+           (clock_boot_ms() - f->received_ms < SILENCE_MS || has_quorum(f, &a));
 }
 
 static void event_subscriber_free(void *state)

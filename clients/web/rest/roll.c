@@ -154,17 +154,14 @@ static void send_stored_roll(struct roll_request *q)
 /* Join the strings of the array `list` with commas; NULL if it is no array. */
 static const char *join_with_commas(struct arena *a, const struct value *list)
 {
-    struct bytes joined = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes joined = BYTES_INIT;
 
     if (list == NULL)
         return NULL;
     VALUE_EACH (item, list)
         if (item->type == VALUE_STR)
             bytes_printf(&joined, "%s%s", joined.len > 0 ? "," : "", item->str);
-    const char *text =
-        joined.len > 0 ? arena_strndup(a, (const char *)joined.data, joined.len) : "";
-    bytes_release(&joined);
-    return text;
+    return joined.len > 0 ? arena_strndup(a, (const char *)joined.data, joined.len) : "";
 }
 
 /* Get the options that hold for all requests of a roll: the body's, or else the stored ones. */

@@ -29,14 +29,13 @@ static bool change_was_made_before(const struct run *run, uint32_t code, const s
 const struct value *rest_relay_call(struct rest *r, struct call *call, struct arena *a)
 {
     const struct value *params = NULL, *answer = NULL;
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
 
     params_write(NULL, &call->params, &encoded);
     call_release(call);
     uint32_t code = msgpack_read(encoded.data, encoded.len, a, &params);
     if (code == 0)
         code = rest_try_call(r, call->method, params, a, &answer);
-    bytes_release(&encoded);
     call->outcome = (struct call_outcome){.code = code,
                                           .from_node = code != RPC_S_SERVER_UNAVAILABLE &&
                                                        code != RPC_S_CALL_FAILED,
@@ -179,7 +178,7 @@ struct routine_result rest_dry_run_result(struct arena *a)
 static bool wait_for_resource_locks(struct schedule *s)
 {
     for (bool is_locked = cluster_stop_find_lock(s->routine.arena, s->status) != NULL; is_locked;) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         struct call call;
 
         if (!routine_sleep(&s->routine, LOCK_POLL_MS)) {
@@ -191,7 +190,6 @@ static bool wait_for_resource_locks(struct schedule *s)
         is_locked =
             cluster_stop_find_lock(&a, routine_call(&s->routine, &call, &a, NULL)) != NULL ||
             s->routine.halt.reason != NULL;
-        arena_release(&a);
     }
     return cluster_stop_plan(s);
 }

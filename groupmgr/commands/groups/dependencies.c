@@ -128,8 +128,7 @@ static uint32_t graph_check(struct cluster *c, struct resource_record *r, const 
                             struct reply *reply)
 {
     unsigned below = 0, depth;
-    struct bytes text = BYTES_INIT;
-    size_t len;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     c->visit++;
     for (unsigned i = 0; i < shape->expression.count; i++)
@@ -146,10 +145,8 @@ static uint32_t graph_check(struct cluster *c, struct resource_record *r, const 
     if (depth > DEPENDENCY_DEPTH_MAX)
         return refuse(reply, ERROR_DEPENDENCY_TREE_TOO_COMPLEX, "a chain of %u resources", depth);
     shape_text(shape, &text);
-    len = text.len;
-    bytes_release(&text);
-    if (len > EXPRESSION_BYTES_MAX)
-        return refuse(reply, ERROR_INVALID_PARAMETER, "an expression of %zu bytes", len);
+    if (text.len > EXPRESSION_BYTES_MAX)
+        return refuse(reply, ERROR_INVALID_PARAMETER, "an expression of %zu bytes", text.len);
     return 0;
 }
 
@@ -340,13 +337,12 @@ uint32_t apply_resource_dependencies(struct cluster *c, const struct command *cm
                                      struct reply *reply)
 {
     struct resource_record *r;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct shape shape;
     uint32_t code = resource_find(c, cmd->name, reply, &r);
 
     if (code != 0)
         return code;
     code = shape_parse(c, cmd->dependencies.expression, &a, reply, &shape);
-    arena_release(&a);
     return code != 0 ? code : shape_change(c, r, &shape, reply);
 }

@@ -60,7 +60,7 @@ static uint32_t recover_check(const struct cluster *c, const struct command *cmd
 /* Record the event, with a text such as "epoch 2, without n2, n3". */
 static void recover_tell(struct cluster *c, const struct node_record *self)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct event e = {
         .object = OBJECT_CLUSTER, .name = c->name, .node = self->node.id, .cause = CAUSE_RECOVERED};
 
@@ -71,7 +71,6 @@ static void recover_tell(struct cluster *c, const struct node_record *self)
     bytes_append(&text, "", 1);
     e.text = (char *)text.data;
     event_record(c, &e);
-    bytes_release(&text);
 }
 
 /* Delete the tiebreaker's setting. Its store may have been lost with the other node, and nobody has

@@ -14,13 +14,12 @@ static bool stop_instructions_may_apply(const struct instructions *given, const 
     const struct node *owner = &group_record(r->group)->owner->node;
     struct proplist_property one;
     struct proplist list;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool is_meant = proplist_open(given->data, given->len, PROPLIST_UTF16, &list) != 0;
 
     while (!is_meant && proplist_next(&list, &one))
         is_meant = proplist_name_is(&one, r->type) ||
                    (owner->types != NULL && !node_has_type(owner, proplist_name(&one, &a)));
-    arena_release(&a);
     return is_meant;
 }
 

@@ -122,11 +122,9 @@ static bool subnets_are_valid(const char *text, size_t len)
 
 static bool probe_is_valid(const char *text, const char *(*validate)(const char *, struct arena *))
 {
-    struct arena a = {0};
-    bool is_valid = text[0] == '\0' || validate(text, &a) == NULL;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    arena_release(&a);
-    return is_valid;
+    return text[0] == '\0' || validate(text, &a) == NULL;
 }
 
 static bool tcp_probe_is_valid(const char *text, size_t)

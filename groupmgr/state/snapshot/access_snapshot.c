@@ -121,7 +121,7 @@ static bool node_keys_read(struct cluster *c, struct field_reader *r)
 static bool invitation_read(struct cluster *c, struct field_reader *r)
 {
     struct invitation i = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool valid;
 
     read_fixed(r, "id", &i.id, sizeof i.id);
@@ -138,7 +138,6 @@ static bool invitation_read(struct cluster *c, struct field_reader *r)
     if (valid)
         invitation_insert(c, &i);
     operated_groups_release(&i.operated);
-    arena_release(&a);
     return valid;
 }
 

@@ -221,7 +221,7 @@ static bool properties_read(const struct cluster *c, struct field_reader *r,
     struct property *properties;
     struct property_list as_set = {0};
     struct reply ignored = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool sound = count <= PROPERTIES_PER_RESOURCE_MAX;
 
     properties = arena_alloc(&a, (sound ? count + 1 : 1) * sizeof *properties);
@@ -234,16 +234,14 @@ static bool properties_read(const struct cluster *c, struct field_reader *r,
     sound = sound && resource_properties_check(c, record, &as_set, &ignored) == 0;
     if (sound)
         resource_properties_set(c, record, &as_set);
-    sound = sound && record->resource.property_count == count;
-    arena_release(&a);
-    return sound;
+    return sound && record->resource.property_count == count;
 }
 
 static bool in_force_read(struct field_reader *r, struct resource *res)
 {
     uint32_t count;
     const struct value *items = read_array(r, "in_force", &count);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct property p;
     bool sound = count <= IN_FORCE_MAX;
 
@@ -253,7 +251,6 @@ static bool in_force_read(struct field_reader *r, struct resource *res)
         if (sound)
             running_values_add(res, &p);
     }
-    arena_release(&a);
     return sound;
 }
 

@@ -71,7 +71,7 @@ static const char *find_list_item_value(const struct property *p, const char *na
 static uint32_t unmask_secrets_in_list(struct building *b, struct property *p,
                                        const struct property *present)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     uint32_t code = 0;
 
     for (size_t at = 0; code == 0 && at < p->text_len; at += strlen(p->text + at) + 1) {
@@ -94,7 +94,6 @@ static uint32_t unmask_secrets_in_list(struct building *b, struct property *p,
         p->text = arena_strndup(&b->arena, (const char *)text.data, text.len);
         p->text_len = text.len - (p->type == PROPERTY_SZ);
     }
-    bytes_release(&text);
     if (code != 0 || p->text_len <= PROPERTY_BYTES_MAX)
         return code;
     return build_refuse_parameter(b, "property %.100s would have more than %d bytes", p->name,
@@ -124,7 +123,7 @@ static const char *find_item_behind_mask(const struct property *p, const char *i
 static uint32_t restore_masked_items(struct building *b, struct property *p,
                                      const struct property *stored, secret_finder *find)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (p->type == PROPERTY_DWORD || p->text_len == 0)
         return 0;
@@ -133,19 +132,16 @@ static uint32_t restore_masked_items(struct building *b, struct property *p,
         bool is_masked = mask != NULL && mask > item && strcmp(mask, SECRET_MASK) == 0;
         const char *whole = is_masked ? find_item_behind_mask(p, item, stored, find) : item;
 
-        if (whole == NULL) {
-            bytes_release(&text);
+        if (whole == NULL)
             return build_refuse_parameter(b,
                                           "an item of %.100s ends with " SECRET_MASK
                                           ", which keeps the stored item, but none begins like "
                                           "it: give the whole item, with its secret",
                                           p->name);
-        }
         bytes_append(&text, whole, strlen(whole) + 1);
     }
     p->text = arena_strndup(&b->arena, (const char *)text.data, text.len);
     p->text_len = text.len - (p->type == PROPERTY_SZ);
-    bytes_release(&text);
     if (b->is_dry_run)
         *p = list_masked(p, find, &b->arena);
     if (p->text_len <= PROPERTY_BYTES_MAX)

@@ -78,7 +78,7 @@ static bool lock_is_still_held(const struct step *s, struct arena *a)
 static void start_driver_after_read_barrier(uint32_t code, void *data)
 {
     struct step *s = data;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *driver = driver_program("disk", &a);
 
     if (code != 0 || s->is_over || !lock_is_still_held(s, &a)) {
@@ -97,7 +97,6 @@ static void start_driver_after_read_barrier(uint32_t code, void *data)
 
         subprocess_start(s->api->config.loop, &plan, &s->process);
     }
-    arena_release(&a);
 }
 
 static void on_remote_step_answer(const struct inquiry_answer *answer, void *data)

@@ -148,7 +148,7 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 static void ask_self_once(struct round *r)
 {
     const struct value *params = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (r->has_asked_self)
         return;
@@ -156,7 +156,6 @@ static void ask_self_once(struct round *r)
     inquiry_ref(&r->inquiry);
     msgpack_read(r->params.data, r->params.len, &a, &params);
     answer_here(r->api, params, on_own_answer, r);
-    arena_release(&a);
 }
 
 static bool ask_open_nodes(void *data)

@@ -155,14 +155,11 @@ const char *domain_xml_read(const char *xml, struct arena *a, struct guest_facts
 
 bool domain_xml_is_equivalent(const char *one, const char *other)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct xml *first, *second;
-    bool is_same = strcmp(one, other) == 0 || (parse_domain(one, &a, &first) == NULL &&
-                                               parse_domain(other, &a, &second) == NULL &&
-                                               strcmp(xml_print(first), xml_print(second)) == 0);
-
-    arena_release(&a);
-    return is_same;
+    return strcmp(one, other) == 0 ||
+           (parse_domain(one, &a, &first) == NULL && parse_domain(other, &a, &second) == NULL &&
+            strcmp(xml_print(first), xml_print(second)) == 0);
 }
 
 /* ----------------------------------------------------- choosing what is missing */
@@ -308,7 +305,7 @@ static int compare_edits(const void *a, const void *b)
 
 static const char *apply_edits(const char *xml, struct edit *edits, unsigned count, struct arena *a)
 {
-    struct bytes out = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
     size_t done = 0;
 
     qsort(edits, count, sizeof *edits, compare_edits);
@@ -318,10 +315,7 @@ static const char *apply_edits(const char *xml, struct edit *edits, unsigned cou
         done = edits[i].end;
     }
     bytes_append(&out, xml + done, strlen(xml + done) + 1);
-    const char *text = arena_strdup(a, (const char *)out.data);
-
-    bytes_release(&out);
-    return text;
+    return arena_strdup(a, (const char *)out.data);
 }
 
 static bool has_address_attribute(const struct xml *interface)

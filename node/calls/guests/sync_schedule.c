@@ -118,7 +118,7 @@ static void on_task_done(const char *output, const char *failure, void *data)
 {
     struct scheduled_guest *g = data;
     struct sync_schedule *s = g->schedule;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     g->has_task = false;
     g->finished_ms = uv_now(s->config.loop);
@@ -134,7 +134,6 @@ static void on_task_done(const char *output, const char *failure, void *data)
             log_warn("guests", "the definition of guest %s: %s", r->name, problem);
         set_problem(g, problem);
     }
-    arena_release(&a);
     start_urgent_tasks(s);
 }
 
@@ -209,13 +208,12 @@ static void on_file_removed(uv_fs_t *request)
 static void remove_file(const struct sync_schedule *s, uint64_t id, const char *name)
 {
     uv_fs_t *request = xcalloc(1, sizeof *request);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *path =
         arena_printf(&a, "%s/definitions/%" PRIu64 "/%s", s->config.file->data_dir, id, name);
 
     if (uv_fs_unlink(s->config.loop, request, path, on_file_removed) != 0)
         free(request);
-    arena_release(&a);
 }
 
 static void forget_guest(struct sync_schedule *s, struct scheduled_guest *g)

@@ -55,7 +55,7 @@ static void on_discovery_exit(int end, void *data)
 {
     struct discovery *d = data;
     const struct value *found;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     DL_DELETE(d->api->discoveries, d);
     if (end == 0 && msgpack_read(d->output.data, d->output.len, &a, &found) == 0)
@@ -66,7 +66,6 @@ static void on_discovery_exit(int end, void *data)
     else
         d->done(ERROR_PROCESS_ABORTED,
                 "the process that looks at the service has failed. Try again", NULL, d->data);
-    arena_release(&a);
     bytes_release(&d->input);
     bytes_release(&d->output);
     free(d);
@@ -85,7 +84,7 @@ static void discover_here(struct api *api, const struct value *params, const cha
              data);
         return;
     }
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct message input;
     struct sink *s = message_begin_map(&input);
 
@@ -107,7 +106,6 @@ static void discover_here(struct api *api, const struct value *params, const cha
                                   .done = on_discovery_exit,
                                   .data = d},
         &d->process);
-    arena_release(&a);
 }
 
 void discoveries_close(struct api *a)
@@ -232,7 +230,7 @@ void proposal_serve(const struct request *r)
     const char *named = value_text(r->params, "node");
     const struct node *n =
         named[0] != '\0' ? cluster_node_by_name(c, named) : cluster_node(c, r->api->config.self);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *fault = proposal_check_params(c, r->params, &a);
 
     if (r->api->closing)
@@ -246,5 +244,4 @@ void proposal_serve(const struct request *r)
         rpc_reply_error(r->rpc, ERROR_INVALID_PARAMETER, fault);
     else
         begin_call(r, n);
-    arena_release(&a);
 }

@@ -77,12 +77,11 @@ static void lower_priority(void)
 
 static bool read_request(struct collector *c)
 {
-    struct bytes input = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes input = BYTES_INIT;
     bool good = !isatty(STDIN_FILENO) &&
                 file_load_fd(STDIN_FILENO, REPORT_FILE_BYTES_MAX, &input) &&
                 msgpack_read(input.data, input.len, &c->arena, &c->request) == 0;
 
-    bytes_release(&input);
     value_get_uint(c->request, "since_ms", &c->since_ms);
     value_get_uint(c->request, "until_ms", &c->until_ms);
     c->redactor.shows_arguments = value_is_true(c->request, "with_arguments");

@@ -66,7 +66,7 @@ static void add_line(struct excerpt *e, struct bytes *line, bool is_broken)
 
 static void read_lines(struct excerpt *e, gzFile file, bool is_broken)
 {
-    struct bytes line = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes line = BYTES_INIT;
     char block[LINE_BYTES_MAX];
     int len, error;
 
@@ -86,7 +86,6 @@ static void read_lines(struct excerpt *e, gzFile file, bool is_broken)
     gzerror(file, &error); /* gzread() does not fail for a truncated file. */
     if (line.len > 0)
         add_line(e, &line, is_broken || e->ends_cut || error != Z_OK);
-    bytes_release(&line);
 }
 
 int excerpt_read(struct excerpt *e, int fd)
@@ -112,7 +111,7 @@ int excerpt_read(struct excerpt *e, int fd)
 
 static void add_journal_entry(struct excerpt *e, const uint8_t *at, const uint8_t *end)
 {
-    struct bytes line = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes line = BYTES_INIT;
 
     while (at < end) {
         const uint8_t *newline = memchr(at, '\n', (size_t)(end - at));
@@ -121,7 +120,6 @@ static void add_journal_entry(struct excerpt *e, const uint8_t *at, const uint8_
         add_line(e, &line, newline == NULL);
         at = newline != NULL ? newline + 1 : end;
     }
-    bytes_release(&line);
 }
 
 /* journalctl indents the continuation lines of an entry. */

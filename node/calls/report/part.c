@@ -54,7 +54,7 @@ void note_unreadable_file(struct collector *c, const char *path, int error)
 
 static void write_file(struct collector *c, const char *file, struct bytes *clean)
 {
-    struct bytes packed = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes packed = BYTES_INIT;
     struct message r;
 
     packed_compress(clean, &packed);
@@ -70,7 +70,6 @@ static void write_file(struct collector *c, const char *file, struct bytes *clea
         sink_kv_bin(s, "packed", packed.data, packed.len);
         write_report_record(c, &r);
     }
-    bytes_release(&packed);
     bytes_release(clean);
 }
 
@@ -94,7 +93,7 @@ void write_redacted_json_file(struct collector *c, const char *file, const struc
 
 void write_redacted_definition(struct collector *c)
 {
-    struct bytes plain = BYTES_INIT, packed = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes plain = BYTES_INIT, packed = BYTES_INIT;
     const struct value *tree;
     const uint8_t *given;
     struct msgpack_sink m;
@@ -111,8 +110,6 @@ void write_redacted_definition(struct collector *c)
         sink_kv_bin(message_begin_map(&r), "definition", packed.data, packed.len);
         write_report_record(c, &r);
     }
-    bytes_release(&plain);
-    bytes_release(&packed);
 }
 
 void write_report_end_marker(struct collector *c)

@@ -83,7 +83,7 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 static void predict_local_disk_protection(struct prediction *p)
 {
     const struct value *params = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     p->has_asked_self = true;
     inquiry_ref(&p->inquiry);
@@ -91,7 +91,6 @@ static void predict_local_disk_protection(struct prediction *p)
     standby_predict_disk_protection(p->request->api->config.standby,
                                     value_get_map(params, "question"),
                                     on_local_disk_protection_result, p);
-    arena_release(&a);
 }
 
 static bool ask_owners_for_disk_protection(void *data)
@@ -113,9 +112,9 @@ static void deliver_predicted_disk_protection(void *data)
 {
     struct prediction *p = data;
     const struct cluster *c = replica_cluster(p->request->api->config.replica);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct resource *r = resource_draft(c, p->request->params, &a);
-    struct bytes view = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes view = BYTES_INIT;
     struct msgpack_sink m;
 
     check_results_sort(&p->answers);
@@ -123,8 +122,6 @@ static void deliver_predicted_disk_protection(void *data)
     if (r != NULL && resource_needs_disk_protection(r))
         view_disk_protection(c, &p->answers, r, NULL, &m.sink);
     p->done(r != NULL ? 0 : ERROR_RESOURCE_NOT_FOUND, view.len > 0 ? &view : NULL, p->data);
-    bytes_release(&view);
-    arena_release(&a);
 }
 
 static void prepare_disk_protection_queries(struct prediction *p, const struct cluster *c,
@@ -156,7 +153,7 @@ static void query_disk_protection_after_barrier(uint32_t code, void *data)
     struct prediction *p = data;
     const struct api_config *config = &p->request->api->config;
     const struct cluster *c = replica_cluster(config->replica);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (code != 0 || p->request->api->closing) {
         p->done(code != 0 ? code : ERROR_CLUSTER_NODE_SHUTTING_DOWN, NULL, p->data);
@@ -166,7 +163,6 @@ static void query_disk_protection_after_barrier(uint32_t code, void *data)
     const struct resource *r = resource_draft(c, p->request->params, &a);
     if (r != NULL && disk_protection_depends_on_node(c, r))
         prepare_disk_protection_queries(p, c, r);
-    arena_release(&a);
     inquiry_start(&p->inquiry, &plan, config->peers, p);
 }
 

@@ -103,7 +103,7 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
 {
     struct connection *c = get_connection_and_identify_caller(conn);
     struct request r = {data, method_find(method, false), &c->caller, params, rpc};
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
 
     /* Count all unknown methods under one name, or a caller could create any number of metrics. */
     metrics_on_request(r.api->config.metrics, r.method != NULL ? r.method->name : "unknown", rpc);
@@ -119,7 +119,6 @@ void dispatch_request(struct rpc_conn *conn, struct rpc_request *rpc, const char
     r.params = positional_params_to_map(r.method, params, &arena);
     if (!service_caller_verify(&r))
         authorize_and_serve_call(c, &r, true);
-    arena_release(&arena);
 }
 
 void dispatch_deferred_request(const struct request *held, bool may_wait)

@@ -59,14 +59,13 @@ static void write_forecast(struct bytes *out, void *data)
 {
     const struct task *task = data;
     const char **names[NAMES_MAX];
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct forecast f;
 
     forecast_make(task->cluster, task->lacks, task->node, &a, &f);
     bytes_append(out, &f, sizeof f);
     for (unsigned i = 0, count = find_names(&f, names); i < count; i++)
         bytes_append(out, *names[i], strlen(*names[i]) + 1);
-    arena_release(&a);
 }
 
 static uint64_t cpu_us(int who)

@@ -27,14 +27,13 @@ static bool describe_pair_without_quorum(const struct api *a, char *message, siz
 {
     const struct view v = api_view(a, replica_cluster(a->config.replica));
     const struct pair p = view_get_pair(&v);
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
 
     if (consensus_leader(a->consensus) != 0) /* The tiebreaker is not the cause. */
         return false;
     const struct pair_message m = pair_explain_no_quorum(&p, &arena);
     if (m.text != NULL)
         snprintf(message, size, "%s: %s", m.text, m.advice);
-    arena_release(&arena);
     return m.text != NULL;
 }
 

@@ -152,14 +152,13 @@ static void on_local_output(const char *output, void *data)
 static bool ask_node(struct take_over *t, uint32_t id)
 {
     const struct value *params = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (id != config_of(t)->self)
         return inquiry_ask(&t->inquiry, id, "peer.take_over", &t->params, STANDBY_TAKE_OVER_MS);
     inquiry_ref(&t->inquiry);
     msgpack_read(t->params.data, t->params.len, &a, &params);
     standby_run_task(config_of(t)->standby, value_get_map(params, "question"), on_local_output, t);
-    arena_release(&a);
     return true;
 }
 

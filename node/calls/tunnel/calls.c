@@ -173,7 +173,7 @@ static void grant_tunnel(const struct request *r, const struct libvirt *libvirt,
 void serve_peer_tunnel(const struct request *r)
 {
     struct libvirt libvirt;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (!shows_listed_key(r->api, r->caller->tls, r->caller->node_id))
         api_refuse(r, ERROR_ACCESS_DENIED, "a tunnel needs TLS with the listed key of a node");
@@ -181,7 +181,6 @@ void serve_peer_tunnel(const struct request *r)
         rpc_reply_error(r->rpc, ERROR_NOT_READY, "too many tunnels are being opened");
     else if (find_libvirt_or_refuse(r, &a, &libvirt))
         grant_tunnel(r, &libvirt, &a);
-    arena_release(&a);
 }
 
 static void on_exit_opened(const char *failure, void *)

@@ -199,7 +199,7 @@ static void run_tunnel_end(const struct tunnel_order *order)
  * connected, and that process must still exist. */
 int tunnel_process_main(void)
 {
-    struct bytes input = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes input = BYTES_INIT;
     struct tunnel_order order;
     const struct spawn_plan plan = {.output = SPAWN_PIPE,
                                     .output_bytes_max = TUNNEL_ERROR_BYTES,
@@ -210,7 +210,6 @@ int tunnel_process_main(void)
 
     if (isatty(STDIN_FILENO) || !file_load_fd(STDIN_FILENO, 2 * sizeof order, &input) ||
         input.len != sizeof order) {
-        bytes_release(&input);
         fputs("holdfastd: only the daemon uses --" TUNNEL_OPTION "\n", stderr);
         return 2;
     }

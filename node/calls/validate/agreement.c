@@ -19,7 +19,7 @@ enum { TEXT_BYTES_MAX = 16384, AUTHORITY_BYTES_MAX = 1 << 20 };
 /* The CA file's checksum ignores whitespace, such as line endings. */
 static void print_ca_checksum(const char *path, struct bytes *out)
 {
-    struct bytes file = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes file = BYTES_INIT;
     size_t len = 0;
 
     if (path == NULL || !file_load(path, 0, AUTHORITY_BYTES_MAX, &file)) {
@@ -31,7 +31,6 @@ static void print_ca_checksum(const char *path, struct bytes *out)
         bytes_printf(out, "\n[tls] authority=a file with checksum %08x",
                      (unsigned)digest_bytes(file.data, len));
     }
-    bytes_release(&file);
 }
 
 /* Show only two bytes of the cluster secret's public id: too few to test guesses against. */

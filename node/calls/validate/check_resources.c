@@ -257,7 +257,7 @@ static bool resource_needs_driver_check(const struct resource *r, uint32_t self)
 static void check_resource(struct resources_check *k, const struct resource *r, struct slot *slot)
 {
     struct inspection *in = k->in;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct type *t = get_type_for_redaction(inspection_get_cluster_state(in), r, &a);
     const char *fault = t != NULL ? find_settings_error_preventing_start(t, r, &a) : NULL;
     const char *lack = find_missing_type_or_setting(&k->config, r, &a);
@@ -285,7 +285,6 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
         slot->check =
             standby_check_start(&k->config, r, STANDBY_THOROUGH, on_resource_check_done, slot);
     }
-    arena_release(&a);
 }
 
 static void on_installed_types_scanned(void *data)

@@ -402,7 +402,7 @@ void write_config_check_request(const struct config *running, const struct clust
 
 int serve_config_check_request(const struct config *file)
 {
-    struct bytes bytes = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes bytes = BYTES_INIT;
     struct running_config running;
     struct findings l = {0};
     const struct value *question;
@@ -427,7 +427,6 @@ int serve_config_check_request(const struct config *file)
         sink_end(&m.sink);
         is_good = file_write_all(STDOUT_FILENO, bytes.data, bytes.len);
     }
-    bytes_release(&bytes);
     findings_release(&l);
     return is_good ? 0 : EX_USAGE;
 }

@@ -124,12 +124,11 @@ static void on_node_validation_reply(uint32_t code, const char *, const struct v
 static void on_local_validation_done(const struct bytes *answer, void *data)
 {
     const struct value *result = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint32_t code = answer != NULL ? msgpack_read(answer->data, answer->len, &a, &result)
                                    : RPC_S_SERVER_TOO_BUSY;
 
     on_node_validation_reply(code, NULL, result, data);
-    arena_release(&a);
 }
 
 /* ---------------------------------------------------------- requests to nodes */
@@ -138,7 +137,7 @@ static void on_local_validation_done(const struct bytes *answer, void *data)
 static void request_node_validation(struct question *q, struct rpc_conn *conn, unsigned limit_ms)
 {
     struct message params;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct sink *s = message_begin_map(&params);
 
     if (q->round->probes) /* COMPAT(level 4): an older node would refuse the parameter. */
@@ -152,7 +151,6 @@ static void request_node_validation(struct question *q, struct rpc_conn *conn, u
     else
         start_local_validation(q->round->api->validator, message_to_value(&params, &a),
                                on_local_validation_done, q);
-    arena_release(&a);
 }
 
 /* Send the request `q` if its node is connected. Its timeout is the remaining time / `shares`. */

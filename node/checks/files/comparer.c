@@ -354,7 +354,7 @@ static void on_compared(struct survey_job *job, const struct value *result, void
         record_failure(k, e, r);
         return;
     }
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (!e->stays_in_memory || k->unstored_bytes > UNSTORED_BYTES_MAX / 2)
         drop_unstored(k, e);
@@ -362,7 +362,6 @@ static void on_compared(struct survey_job *job, const struct value *result, void
     record_findings(k, e, r, parse_findings(k, r, result), is_fresh);
     for (enum coverage_topic topic = COVERAGE_FILES; topic <= COVERAGE_PORTS; topic++)
         note_topic(k, e, topic, result, &a);
-    arena_release(&a);
 }
 
 static const struct survey_plan plan = {"compare-files", write_job, on_compared};

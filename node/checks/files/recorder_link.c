@@ -171,7 +171,7 @@ static void write_list(struct sink *s, const char *key, const char *const *texts
 
 static bool mark_mounts(struct recorder_link *l)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char **skipped = l->config.list_cluster_mounts(&a, l->config.data);
     const char *points[SOURCES_MOUNTS_MAX + 1];
     struct mount_table mounts;
@@ -186,7 +186,6 @@ static bool mark_mounts(struct recorder_link *l)
         write_list(s, "skipped", skipped);
         recorder_link_send(l, &m);
     }
-    arena_release(&a);
     return is_marked;
 }
 

@@ -103,7 +103,7 @@ static void finish_job(struct survey_queue *q, unsigned position, const struct v
 static void deliver_result(struct survey_queue *q, const uint8_t *data, size_t len)
 {
     const struct value *result = NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     q->is_garbled = msgpack_read(data, len, &a, &result) != 0;
     for (unsigned i = 0; !q->is_garbled && i < q->count; i++) {
@@ -112,7 +112,6 @@ static void deliver_result(struct survey_queue *q, const uint8_t *data, size_t l
             finish_job(q, i, result);
         }
     }
-    arena_release(&a);
 }
 
 static void on_survey_output(bool is_error, const char *text, size_t len, void *data)
@@ -269,7 +268,7 @@ void survey_queue_run(struct survey_queue *q)
         bytes_release(&q->input);
         return;
     }
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct subprocess_plan plan = {.args =
                                              (char *[]){arena_strdup(&a, q->config->file->monitor),
                                                         arena_strdup(&a, q->plan->verb), NULL},
@@ -281,5 +280,4 @@ void survey_queue_run(struct survey_queue *q)
 
     q->started_ms = now_ms;
     subprocess_start(q->config->loop, &plan, &q->process);
-    arena_release(&a);
 }

@@ -102,7 +102,7 @@ void survey_write_terms(const struct cluster *c, const struct resource *r, uint3
 /* A finding may quote a path from these texts, so secret properties are left out. */
 static void write_command(const struct cluster *c, const struct resource *r, struct sink *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct type *t = get_type_for_redaction(c, r, &a);
 
     sink_kv_array_begin(s, "command");
@@ -111,7 +111,6 @@ static void write_command(const struct cluster *c, const struct resource *r, str
             for (size_t at = 0; at < p->text_len; at += strlen(p->text + at) + 1)
                 sink_str(s, p->text + at);
     sink_end(s);
-    arena_release(&a);
 }
 
 static void write_volumes(const struct resource *r, const struct property *volumes, struct sink *s)

@@ -24,7 +24,7 @@ enum expected {
 /* Take the word at *rest, without its quotes. The "&" of a redirection ends no command. */
 static const char *take_word(const char **rest, struct arena *a)
 {
-    struct bytes word = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes word = BYTES_INIT;
     const char *at = *rest;
 
     for (char quote = '\0'; *at != '\0'; at++) {
@@ -43,7 +43,6 @@ static const char *take_word(const char **rest, struct arena *a)
     }
     const char *text = word.len > 0 ? arena_strndup(a, (const char *)word.data, word.len) : "";
 
-    bytes_release(&word);
     *rest = at;
     return text;
 }

@@ -60,10 +60,9 @@ static const char *describe_exposure(const struct root_input *in, const struct e
 void root_inputs_examine(struct root_inputs *l)
 {
     for (struct root_input *in = l->first; in != NULL; in = in->next) {
-        struct arena scratch = {0};
+        [[gnu::cleanup(arena_release)]] struct arena scratch = {0};
         const struct exposure *found = find_exposure(in, &scratch);
 
         in->risk = found != NULL ? describe_exposure(in, found, &l->arena) : NULL;
-        arena_release(&scratch);
     }
 }

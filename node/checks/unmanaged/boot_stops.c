@@ -90,7 +90,7 @@ static void start_stop(struct boot_stop *s)
 {
     struct boot_stops *b = s->all;
     const struct type *t = type_find(s->type);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
     const struct subprocess_plan plan = {
         .args = (char *[]){arena_strdup(&a, driver != NULL ? driver : b->config.file->monitor),
@@ -104,7 +104,6 @@ static void start_stop(struct boot_stop *s)
     s->output[0] = '\0';
     b->running++;
     subprocess_start(b->config.loop, &plan, &s->process);
-    arena_release(&a);
 }
 
 /* Say why the stop command may not run now; NULL: it may. A deleted resource may have a replacement
@@ -146,7 +145,7 @@ static const char *text_to_show(const struct boot_stops *b, const struct boot_st
 static void publish(struct boot_stops *b)
 {
     struct check_results own = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     for (const struct boot_stop *s = b->stops; s < b->stops + b->count; s++)
         if (s->shown != NULL)
@@ -154,7 +153,6 @@ static void publish(struct boot_stops *b)
                               arena_printf(&a, "%.100s\n%s\n%.180s", s->name, s->shown, s->path));
     standby_set_boot_stops(b->standby, &own);
     check_results_release(&own);
-    arena_release(&a);
     b->has_news = false;
 }
 

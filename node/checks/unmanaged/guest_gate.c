@@ -171,7 +171,7 @@ static void on_update_exit(int end, void *data)
 
 static void start_update(struct guest_gate *gate)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     char *program = arena_strdup(&a, driver_program("vm", &a));
     const struct subprocess_plan plan = {.args = (char *[]){program, (char[]){"update-gate"}, NULL},
                                          .input = &gate->input,
@@ -188,7 +188,6 @@ static void start_update(struct guest_gate *gate)
         gate->is_removed = false;
         subprocess_start(gate->loop, &plan, &gate->update);
     }
-    arena_release(&a);
 }
 
 static void update_list_if_due(struct guest_gate *gate)

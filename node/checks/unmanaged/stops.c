@@ -82,7 +82,7 @@ static void set_note(struct watched *w, char *note)
 
 static void record_stop(struct watched *w, enum probe_result result, const char *clause)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *instance = w->stopped;
 
     if (result == PROBE_STOPPED) {
@@ -102,7 +102,6 @@ static void record_stop(struct watched *w, enum probe_result result, const char 
     }
     if (result == PROBE_STOPPED || result == PROBE_ABSENT)
         watched_set_found(w, false);
-    arena_release(&a);
 }
 
 static void on_stop_done(enum probe_result result, const char *clause, void *data)

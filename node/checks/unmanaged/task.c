@@ -73,7 +73,7 @@ struct probe_task *probe_task_start(const struct standby_config *config, const s
                                     enum probe_task_kind kind, probe_task_done done, void *data)
 {
     struct probe_task *t = xmalloc(sizeof *t);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *program = driver_program(type_find(r->type)->driver, &a);
 
     *t =
@@ -89,7 +89,6 @@ struct probe_task *probe_task_start(const struct standby_config *config, const s
         .data = t};
 
     subprocess_start(config->loop, &plan, &t->process);
-    arena_release(&a);
     return t;
 }
 

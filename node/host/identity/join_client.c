@@ -121,7 +121,7 @@ static uint32_t request_join_from_member(struct join_attempt *k, const char *see
                                          struct joined *ret)
 {
     bool enrolls = k->credential.kind != PROOF_NONE;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct address address;
     struct client *client = NULL;
     const struct value *result;
@@ -149,7 +149,6 @@ static uint32_t request_join_from_member(struct join_attempt *k, const char *see
                  message != NULL && message[0] != '\0' ? ": " : "", message != NULL ? message : "");
     client_close(client);
     free(text);
-    arena_release(&a);
     return code;
 }
 

@@ -46,23 +46,17 @@ static struct tls_files build_key_file_paths(const struct key_store *s, const ch
 static uint32_t key_load(const struct key_store *s, const char *prefix, struct tls_key **ret,
                          char **ret_why)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct tls_files files = build_key_file_paths(s, prefix, &a);
-    uint32_t code = tls_key_load(&files, ret, ret_why);
-
-    arena_release(&a);
-    return code;
+    return tls_key_load(&files, ret, ret_why);
 }
 
 static uint32_t key_save(const struct key_store *s, const char *prefix, const struct tls_key *key,
                          char **ret_why)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct tls_files files = build_key_file_paths(s, prefix, &a);
-    uint32_t code = tls_key_save(key, &files, ret_why);
-
-    arena_release(&a);
-    return code;
+    return tls_key_save(key, &files, ret_why);
 }
 
 /* Load this node's key: the one named in keys/list, or key.pem if there is no list. Returns NULL,
@@ -97,17 +91,15 @@ static char *read_own_key(struct key_store *s, struct tls_key **ret, uint32_t *r
 
 static char *format_key_list_file(const struct key_record *r)
 {
-    struct bytes body = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes body = BYTES_INIT;
 
     bytes_printf(&body, "own %s\nvouchers ", key_id_text(tls_key_id(r->own)).text);
     for (size_t i = 0; i < r->vouchers.len; i++)
         bytes_printf(&body, "%02x", r->vouchers.data[i]);
     bytes_append(&body, "\n", 1);
     key_list_write(&r->list, &body);
-    char *text = xasprintf("checksum %016" PRIx64 "\n%.*s", digest_bytes(body.data, body.len),
-                           (int)body.len, (const char *)body.data);
-    bytes_release(&body);
-    return text;
+    return xasprintf("checksum %016" PRIx64 "\n%.*s", digest_bytes(body.data, body.len),
+                     (int)body.len, (const char *)body.data);
 }
 
 static bool parse_key_list_file(struct key_store *s, const char *text, struct key_record *ret)

@@ -166,12 +166,11 @@ void keyring_drop_evicted_node(struct keyring *k, uint32_t id)
 
 static void write_key_list_text(const struct keyring *k, struct sink *s)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     key_list_write(&k->now.list, &text);
     bytes_append(&text, "", 1);
     sink_str(s, (const char *)text.data);
-    bytes_release(&text);
 }
 
 /* Parse a key list from another node. Returns NULL if it is malformed; else the caller frees it. */
@@ -280,7 +279,7 @@ void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const
                                      struct sink *s)
 {
     struct voucher v = {.key = *key, .node = id, .index = k->now.list.version.index};
-    struct bytes chain = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes chain = BYTES_INIT;
 
     bytes_append(&chain, k->now.vouchers.data, k->now.vouchers.len);
     if (keyring_find_node_by_key(k, key) != id ||
@@ -290,7 +289,6 @@ void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const
     sink_str(s, "list");
     write_key_list_text(k, s);
     sink_kv_bin(s, "vouchers", chain.len > 0 ? (const void *)chain.data : "", chain.len);
-    bytes_release(&chain);
 }
 
 uint32_t keyring_store_keys_from_join(struct keyring *k, const struct value *welcome,

@@ -60,8 +60,7 @@ bool own_id_recall(const char *data_dir, struct joined *ret)
 
 static uint32_t record_write(const char *data_dir, const struct joined *j)
 {
-    struct bytes text = BYTES_INIT;
-    uint32_t code;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     bytes_printf(&text, "id %" PRIu32 "\n", j->id);
     if (j->founders != 0)
@@ -69,14 +68,12 @@ static uint32_t record_write(const char *data_dir, const struct joined *j)
     for (unsigned i = 0; i < j->count; i++)
         bytes_printf(&text, "member %" PRIu32 " %s\n", j->members[i].id, j->members[i].disk);
     bytes_append(&text, "", 1);
-    code = small_file_write(data_dir, record_name, (const char *)text.data);
-    bytes_release(&text);
-    return code;
+    return small_file_write(data_dir, record_name, (const char *)text.data);
 }
 
 uint64_t own_id_founders(const struct config *c)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     for (unsigned i = 0; i < c->peer_count; i++)
         for (const char *at = c->peers[i].name;; at++) {
@@ -85,9 +82,7 @@ uint64_t own_id_founders(const struct config *c)
             if (letter == '\0')
                 break;
         }
-    uint64_t digest = digest_bytes(text.data, text.len) | 1;
-    bytes_release(&text);
-    return digest;
+    return digest_bytes(text.data, text.len) | 1;
 }
 
 /* Refuse to start with `peers` in a directory that `holdfast node join --replace` has emptied: this

@@ -62,7 +62,7 @@ struct address_book *address_book_open(const struct config *config)
 
 static void save_address_book(const struct address_book *b)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     const struct entry *e;
 
     bytes_printf(&text, "state %" PRIu32 " %" PRIu64 "\n", b->epoch, b->index);
@@ -72,7 +72,6 @@ static void save_address_book(const struct address_book *b)
         bytes_printf(&text, "%" PRIu32 " %s\n", e->id, e->host);
     bytes_append(&text, "", 1);
     background_file_write(b->file, (const char *)text.data);
-    bytes_release(&text);
 }
 
 void address_book_close(struct address_book *b)

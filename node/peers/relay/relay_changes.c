@@ -310,7 +310,7 @@ static bool change_date(struct change *ch, struct command *cmd, uint64_t clock_m
  * whether it may be sent now. */
 static bool change_date_again(struct change *ch)
 {
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const struct value *v;
     struct command cmd;
 
@@ -322,7 +322,6 @@ static bool change_date_again(struct change *ch)
     bool goes = change_date(ch, &cmd, relay_clock_ms(ch->relay));
     if (goes)
         change_encode(ch, &cmd);
-    arena_release(&arena);
     return goes;
 }
 
@@ -487,7 +486,7 @@ static void forwarded_done(struct proposal *p, uint32_t code)
  * but an unreadable entry would stop every replica. */
 static bool command_is_valid(const uint8_t *data, size_t len, struct manner *ret_manner)
 {
-    struct arena arena = {0};
+    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
     const struct value *v;
     struct command cmd;
     bool valid = len > 0 && len <= COMMAND_BYTES_MAX && msgpack_read(data, len, &arena, &v) == 0 &&
@@ -495,7 +494,6 @@ static bool command_is_valid(const uint8_t *data, size_t len, struct manner *ret
 
     if (valid)
         *ret_manner = manner_of(&cmd, len);
-    arena_release(&arena);
     return valid;
 }
 

@@ -77,14 +77,13 @@ static bool has_action(const struct xml *e, const char *name)
 void fence_metadata_read(const char *text, struct fence_metadata *ret)
 {
     const struct xml_metadata_options options = {.depth_max = DEPTH_MAX, .salvages_tags = true};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct xml *document = xml_new("", &a);
 
     *ret = (struct fence_metadata){0};
     xml_parse_metadata(document, text, strlen(text), options); /* Ignore errors. */
     parse_metadata_element(document, ret);
     ret->lacks_status = has_action(document, "off") && !has_action(document, "status");
-    arena_release(&a);
 }
 
 unsigned compute_fence_agent_timeout_ms(const struct fence_times *t, const char *action,

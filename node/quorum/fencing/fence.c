@@ -563,14 +563,13 @@ static void on_told(unsigned level, const struct fence_item *item, enum fence_ou
 static void on_tested(bool, const char *, void *data)
 {
     struct test *t = data;
-    struct bytes result = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes result = BYTES_INIT;
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &result);
     sink_array(&m.sink, t->row_count);
     bytes_append(&result, t->rows.data, t->rows.len);
     rpc_reply(t->request, &result);
-    bytes_release(&result);
     bytes_release(&t->rows);
     *t = (struct test){0};
 }

@@ -101,7 +101,7 @@ static char *last_line(char *text, char *end)
  * may hold any bytes. */
 static void last_words(const struct fence_agent *f, char text[FENCE_TEXT_MAX])
 {
-    struct bytes struck = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes struck = BYTES_INIT;
 
     strike_secrets(f, &struck); /* First: a secret may have characters that are replaced below. */
     char *output = (char *)struck.data, *end = output + escapes_strip(output, struck.len - 1);
@@ -116,7 +116,6 @@ static void last_words(const struct fence_agent *f, char text[FENCE_TEXT_MAX])
     if (line != output && strstr(line, "Please use '-h' for usage") != NULL)
         line = last_line(output, line);
     snprintf(text, FENCE_TEXT_MAX, "%s", line);
-    bytes_release(&struck);
 }
 
 static void on_done(int end, void *data)

@@ -179,7 +179,7 @@ static void append_renewal_batch_to_log(struct pulse *p, bool rests)
     struct renewal heard[NODES_MAX];
     struct command cmd = {.kind = COMMAND_PULSE,
                           .pulse = {.renewals = {p->gathered, p->gathered_count}, .rests = rests}};
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
 
     INVARIANT(!p->is_pulsing && (!rests || p->gathered_count == 0));
@@ -202,7 +202,6 @@ static void append_renewal_batch_to_log(struct pulse *p, bool rests)
     msgpack_sink_init(&m, &encoded);
     command_write(&cmd, &m.sink);
     consensus_propose_urgent(p->consensus, encoded.data, encoded.len, &t->proposal);
-    bytes_release(&encoded);
     p->is_pulsing = false;
     p->gathered_count = 0;
 }

@@ -92,7 +92,7 @@ static void add_advice_for_restored_backups(struct bytes *text, const struct con
 
 char *add_advice_for_lost_data(const char *message, const struct config *config)
 {
-    struct bytes whole = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes whole = BYTES_INIT;
 
     if (config->witness_host != 0)
         return rewrite_advice_for_witness(message);
@@ -103,7 +103,5 @@ char *add_advice_for_lost_data(const char *message, const struct config *config)
                      "`");
     add_advice_for_restored_backups(&whole, config);
     bytes_append(&whole, "", 1);
-    char *text = adapt_advice_to_this_node((const char *)whole.data, config);
-    bytes_release(&whole);
-    return text;
+    return adapt_advice_to_this_node((const char *)whole.data, config);
 }

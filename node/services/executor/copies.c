@@ -17,7 +17,7 @@ static void append_notify_list(const struct executor *x, const struct resource *
 {
     const struct resource *copies[NODES_MAX];
     unsigned count = get_notification_list(r, list, copies);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     bytes_append_text(out, arena_printf(&a, "notify_%s_uname=%s", name, count == 0 ? " " : ""));
     for (unsigned i = 0; i < count; i++) {
@@ -30,13 +30,12 @@ static void append_notify_list(const struct executor *x, const struct resource *
         bytes_append_text(out, arena_printf(&a, "%s%s:%u", i > 0 ? " " : "",
                                             copies[i]->original->name, copy_meta(copies[i]).clone));
     bytes_append_text(out, "\n");
-    arena_release(&a);
 }
 
 const char *executor_format_notify_lists(const struct executor *x, const struct resource *r,
                                          struct arena *a)
 {
-    struct bytes out = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     if (current_clone_action(r).phase == STEP_NONE)
         return NULL;
@@ -44,9 +43,7 @@ const char *executor_format_notify_lists(const struct executor *x, const struct 
         append_notify_list(x, r, list, notification_list_name(list), &out);
     append_notify_list(x, r, STEP_MASTER, "promoted", &out);
     append_notify_list(x, r, STEP_SLAVE, "unpromoted", &out);
-    const char *lists = arena_strndup(a, (const char *)out.data, out.len);
-    bytes_release(&out);
-    return lists;
+    return arena_strndup(a, (const char *)out.data, out.len);
 }
 
 void executor_add_clone_settings(const struct executor *x, const struct resource *r,
@@ -82,7 +79,7 @@ void executor_send_clone_notification(struct executor *x, struct local *l,
                                       const struct resource *copy)
 {
     const struct copy_step step = current_clone_action(copy);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     /* Do not notify a clone instance that is being terminated. The cluster must first learn of its
      * failure, or that its stop is held up, because either can change the notification lists. */
@@ -100,7 +97,6 @@ void executor_send_clone_notification(struct executor *x, struct local *l,
                                     notification_list_name(step.action),
                                     executor_format_notify_lists(x, copy, &a)));
     }
-    arena_release(&a);
 }
 
 bool instance_is_unexpectedly_promoted(const struct local *l, const struct resource *r)

@@ -39,7 +39,7 @@ void executor_fail_disk_dependents(struct executor *x, const struct local *l,
         return;
     const struct group *g = disk->group;
     const struct resource **lost = xcalloc(g->resource_count + 1, sizeof *lost);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *why = arena_printf(&a, "it depends on the %s %s, which has failed",
                                    resource_is_promotion(disk) ? "promotion" : "disk", disk->name);
 
@@ -59,6 +59,5 @@ void executor_fail_disk_dependents(struct executor *x, const struct local *l,
         }
     }
     executor_fail_dependent_groups(x, g, why);
-    arena_release(&a);
     free(lost);
 }

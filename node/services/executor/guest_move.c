@@ -10,7 +10,7 @@
 /* The driver chooses alike, in stop_prefers_migration(). */
 static bool properties_keep_memory(const struct type *t, const struct resource *r)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value properties = make_property_map(NULL, r, &a);
     bool has_state_path = type_has(t, &properties, "StatePath");
     bool saves = has_state_path && type_get_dword(t, &properties, "OfflineAction") == ACTION_SAVE;
@@ -18,7 +18,6 @@ static bool properties_keep_memory(const struct type *t, const struct resource *
                         ? type_get_dword(t, &properties, "LiveMigration") != 0
                         : has_state_path && resource_held_guest(r) != NULL;
 
-    arena_release(&a);
     return saves || migrates;
 }
 

@@ -115,7 +115,7 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
         operation_runs(op) && op->kind != OPERATION_FAILOVER && !resource_is_being_probed(r);
     struct value paths[STATE_PATHS_MAX];
     const struct value state_paths = state_paths_of(r, paths);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct message properties;
 
     struct monitor_order order = {
@@ -155,7 +155,6 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
     if (x->observer.starting != NULL)
         x->observer.starting(r, x->observer.data);
     monitor_online(x->monitor, &order);
-    arena_release(&a);
     message_release(&properties);
 }
 
@@ -208,7 +207,7 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
                                 .instructions = given.data,
                                 .instructions_len = given.len};
     struct address address;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (to != NULL) {
         bool has_host = address_parse(to->address, 1, &address) == 0 && !address.is_unix;
@@ -228,7 +227,6 @@ void executor_order_offline(struct executor *x, struct local *l, const struct re
     l->instructions_told = false; /* To be withdrawn if the resource stays online. */
     stop.lists = executor_format_notify_lists(x, r, &a);
     order_stop(x, l, r, stop);
-    arena_release(&a);
 }
 
 void executor_withdraw_stop(struct executor *x, struct local *l, const struct resource *r)

@@ -118,13 +118,12 @@ static bool promotion_target_stop_hangs(struct executor *x, const struct resourc
 
     if (l == NULL || l->obstacle == NULL)
         return false;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct type *agent = load_agent_type_from_state(executor_state(x), copy->type, &a);
     uint32_t limit_ms =
         agent != NULL ? resource_timeout_property_ms(agent, copy, "DemoteTimeout") : 0;
     bool waits = clock_boot_ms() - l->since_ms < limit_ms;
 
-    arena_release(&a);
     if (waits && !x->closing && !loop_timer_is_pending(&x->stuck))
         loop_timer_start(&x->stuck, on_deferred_start_timer, STUCK_POLL_MS, 0);
     return !waits;

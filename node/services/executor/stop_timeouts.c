@@ -42,24 +42,20 @@ struct value make_property_map(const struct property_list *changes, const struct
 uint32_t resource_timeout_property_ms(const struct type *t, const struct resource *r,
                                       const char *name)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct value map = make_property_map(NULL, r, &a);
-    uint32_t ms = type_find_property(t, name) != NULL ? type_get_dword(t, &map, name) : 0;
-
-    arena_release(&a);
-    return ms;
+    return type_find_property(t, name) != NULL ? type_get_dword(t, &map, name) : 0;
 }
 
 /* Get how long a resource with a driver may take to stop. StopTimeout may not cover the whole stop
  * (a guest may be saved first), so add the pending timeout and the time to terminate it. */
 static uint64_t driver_stop_limit_ms(const struct type *t, const struct resource *r)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct value map = make_property_map(NULL, r, &a);
     uint32_t stop_ms = resource_timeout_property_ms(t, r, "StopTimeout");
     uint32_t ending_ms = type_ending_ms(t, &map);
 
-    arena_release(&a);
     if (r->pending_timeout_ms == UINT32_MAX || stop_ms == UINT32_MAX)
         return UINT64_MAX;
     return (uint64_t)r->pending_timeout_ms + stop_ms +

@@ -45,7 +45,7 @@ bool group_runs_without_lease(const struct group *g)
 /* Explain why the settings of `r` forbid suspending it when the lease expires; or NULL. */
 static const char *why_settings_forbid_suspension(const struct cluster *c, const struct resource *r)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (cluster_level(c) < SUSPENSION_LEVEL)
         return "suspension needs functional level 4";
@@ -61,11 +61,8 @@ static const char *why_settings_forbid_suspension(const struct cluster *c, const
             !needs_provider_only_for_fenced_promotions(g, &g->providers[i]))
             return "its group depends on another group on the same node";
     const struct value properties = make_property_map(NULL, r, &a);
-    const char *why =
-        why_type_forbids_suspension(type_find(r->type), &properties, r->terminate_budget_ms,
-                                    r->lease_loss_action == LEASE_LOSS_SUSPEND);
-    arena_release(&a);
-    return why;
+    return why_type_forbids_suspension(type_find(r->type), &properties, r->terminate_budget_ms,
+                                       r->lease_loss_action == LEASE_LOSS_SUSPEND);
 }
 
 static bool is_online_or_pending(const struct resource *r)

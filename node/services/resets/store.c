@@ -27,7 +27,7 @@ static FILE *open_connection_file(const struct resets *s, int flags, const char 
 void store_read(struct resets *s)
 {
     FILE *file = open_connection_file(s, O_RDONLY, "r");
-    struct bytes items = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes items = BYTES_INIT;
     struct header h;
 
     if (file == NULL)
@@ -43,7 +43,6 @@ void store_read(struct resets *s)
         if (got < len)
             break;
     }
-    bytes_release(&items);
     (void)fclose(file);
 }
 

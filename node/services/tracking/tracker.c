@@ -144,7 +144,7 @@ static void stop_process(struct tracked_group *j)
 
 static void start_process(struct tracked_group *j, const struct track_settings *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     char *args[] = {arena_printf(&a, "%s", j->tracker->config.monitor),
                     arena_printf(&a, "track"),
                     arena_printf(&a, "%" PRIu32, s->interval_ms),
@@ -161,7 +161,6 @@ static void start_process(struct tracked_group *j, const struct track_settings *
                                          .data = j};
 
     subprocess_start(j->tracker->config.loop, &plan, &j->process);
-    arena_release(&a);
 }
 
 /* A daemon that has restarted goes on from the result that the cluster has. */

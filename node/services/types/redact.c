@@ -70,7 +70,7 @@ size_t find_secret_attribute_value(const char *item)
 struct property list_masked(const struct property *p, secret_finder *find, struct arena *a)
 {
     struct property masked = *p;
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (p->type == PROPERTY_DWORD || p->text_len == 0)
         return masked;
@@ -83,7 +83,6 @@ struct property list_masked(const struct property *p, secret_finder *find, struc
     }
     masked.text = arena_strndup(a, (const char *)text.data, text.len);
     masked.text_len = text.len - (masked.type == PROPERTY_SZ);
-    bytes_release(&text);
     return masked;
 }
 
@@ -91,7 +90,7 @@ struct property property_masked(const struct type *t, const struct property *p, 
 {
     struct property masked = {.name = p->name, .type = p->type};
     const struct type_property *known = find_described_property(t, p->name);
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     if (known != NULL && known->password_at != NULL)
         return list_masked(p, known->password_at, a);
@@ -111,7 +110,6 @@ struct property property_masked(const struct type *t, const struct property *p, 
     }
     masked.text = arena_strndup(a, (const char *)text.data, text.len);
     masked.text_len = text.len - (masked.type == PROPERTY_SZ);
-    bytes_release(&text);
     return masked;
 }
 

@@ -335,7 +335,7 @@ void view_disk_protection(const struct cluster *c, const struct check_results *p
                           const struct resource *r, const struct node *only, struct sink *s)
 {
     struct disk_hosts hosts;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     unsigned count = 0;
 
     disk_find_possible_owners(c, predictions, r->group, &hosts);
@@ -358,5 +358,4 @@ void view_disk_protection(const struct cluster *c, const struct check_results *p
     for (unsigned k = 0; k < count; k++)
         write_disk_protection_case(c, &cases[k], &a, s);
     write_caveats_and_remedies(c, cases, count, &a, s);
-    arena_release(&a);
 }

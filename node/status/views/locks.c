@@ -150,7 +150,7 @@ static void write_resource_lock(const struct view *v, const struct resource *r,
 {
     static const char *const abandonments[] = {
         [LOCK_WORK_FAILED] = "failed", [LOCK_WORK_UNREPORTED] = "expired"};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map(s, 13);
     sink_kv_uint(s, "id", lock->id);
@@ -166,7 +166,6 @@ static void write_resource_lock(const struct view *v, const struct resource *r,
     sink_kv_bool(s, "needs_unlock", lock->needs_unlock);
     sink_kv_str(s, "abandoned", abandonments[lock->abandoned]);
     sink_kv_str(s, "text", format_lock(r, lock, &a));
-    arena_release(&a);
 }
 
 static void write_locks_of_all_instances(const struct view *v, const struct resource *r,

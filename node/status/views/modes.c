@@ -152,7 +152,7 @@ void view_cluster_modes(const struct view *v, struct sink *s)
                                         [MODE_CLUSTER_RELEASED] = "cluster-released",
                                         [MODE_ADOPTION_UNFINISHED] = "adoption-unfinished"};
     struct mode modes[MODES_MAX];
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     unsigned count = find_cluster_modes(v->cluster, view_now_ms(v), &a, modes);
 
     sink_kv_array(s, "modes", count);
@@ -162,5 +162,4 @@ void view_cluster_modes(const struct view *v, struct sink *s)
         sink_kv_str(s, "text", m->text);
         sink_kv_str(s, "advice", m->advice);
     }
-    arena_release(&a);
 }

@@ -100,7 +100,7 @@ void view_move_blockers(const struct cluster *c, const struct group *g, struct s
     struct candidate others[NODES_MAX];
     unsigned count =
         group_is_set(group_definition(g)) ? 0 : group_list_excluded_nodes(c, g, others);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_kv_array_begin(s, "blockers");
     for (unsigned i = 0; i < count; i++) {
@@ -115,7 +115,6 @@ void view_move_blockers(const struct cluster *c, const struct group *g, struct s
         sink_kv_str(s, "remedy", b.remedy);
     }
     sink_end(s);
-    arena_release(&a);
 }
 
 const char *move_blocker_reason(const struct cluster *c, const struct group *g, struct arena *a)

@@ -76,7 +76,7 @@ bool view_finished_operation(const struct view *v, uint64_t id, struct sink *s)
     const struct event *e = end->code == 0 ? find_resource_failure_event(v, last) : NULL;
     const char *outcome = e != NULL ? "failed" : get_operation_result_name(end);
     struct outcome_fault fault = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (e != NULL)
         fault = (struct outcome_fault){e->to == RESOURCE_ONLINE ? FAULT_STATE_LOST : FAULT_STOP,
@@ -104,6 +104,5 @@ bool view_finished_operation(const struct view *v, uint64_t id, struct sink *s)
                                      view_event_cause(v, e != NULL ? e : end, &phrase)),
                         s);
     sink_end(s);
-    arena_release(&a);
     return true;
 }

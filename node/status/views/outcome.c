@@ -132,7 +132,7 @@ static void write_finished_operation(const struct view *v, const struct outcome 
 {
     const struct group *g = cluster_group(v->cluster, o->group);
     struct phrase phrase;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map_begin(s);
     sink_kv_uint(s, "id", o->id);
@@ -151,7 +151,6 @@ static void write_finished_operation(const struct view *v, const struct outcome 
     view_authorship(v, "by", o->by, s);
     view_outcome_reason(v, &o->fault, describe_operation_result(v, o, &a), s);
     sink_end(s);
-    arena_release(&a);
 }
 
 /* Show an operation as running until its outcome is recorded, even if the group has finished it. */

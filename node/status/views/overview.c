@@ -378,14 +378,13 @@ static void write_group_sets(struct overview *o, struct sink *s)
  * changes concern one node; the other lists would be converted, sent and parsed for nothing. */
 static void write_node_groups_unless_cached(struct overview *o, unsigned card, struct sink *s)
 {
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
     char digest[17];
 
     msgpack_sink_init(&m, &encoded);
     write_group_entries(o, "groups", card, &m.sink);
     snprintf(digest, sizeof digest, "%016" PRIx64, digest_bytes(encoded.data, encoded.len));
-    bytes_release(&encoded);
     sink_kv_str(s, "digest", digest);
     if (strstr(o->known, digest) == NULL)
         write_group_entries(o, "groups", card, s);

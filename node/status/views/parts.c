@@ -31,7 +31,7 @@ void view_property(const struct property *p, bool is_signed, struct sink *s)
 void view_commons(enum object_kind object, const void *of, struct sink *s)
 {
     const struct common_property *common;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct property p;
 
     for (unsigned i = 0; (common = common_property(object, i)) != NULL; i++) {
@@ -41,7 +41,6 @@ void view_commons(enum object_kind object, const void *of, struct sink *s)
             p = list_masked(&p, find_secret_attribute_value, &a);
         view_property(&p, common->is_signed, s);
     }
-    arena_release(&a);
 }
 
 void view_properties(enum object_kind object, const void *of, struct sink *s)

@@ -83,7 +83,7 @@ static void write_event_summary(const struct view *v, const struct story *story,
     unsigned count = story->effect_count;
     unsigned shown = whole || count < BRIEF_EFFECTS ? count : BRIEF_EFFECTS;
     struct effect_line *lines = xmalloc((shown + 1) * sizeof *lines);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct story_text t = describe_event_summary(story, &a);
 
     select_worst_affected_groups(v, story, quorum, lines, shown, &a);
@@ -114,7 +114,6 @@ static void write_event_summary(const struct view *v, const struct story *story,
             view_event(v, &story->events[i]->event, story->events[i]->number, true, s);
     }
     sink_end(s);
-    arena_release(&a);
     free(lines);
 }
 

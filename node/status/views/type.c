@@ -160,7 +160,7 @@ static struct name_list list_all_type_names(const struct cluster *c, const struc
 /* A listed agent (ocf:...) gets empty property lists: clients expect them of every type. */
 static void write_agent_type_summary(const struct view *v, const char *name, struct sink *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct type *t = load_agent_type_from_state(v->cluster, name, &a);
 
     sink_map_begin(s);
@@ -170,12 +170,11 @@ static void write_agent_type_summary(const struct view *v, const char *name, str
     sink_kv_array(s, "common_properties", 0);
     sink_kv_array(s, "properties", 0);
     sink_end(s);
-    arena_release(&a);
 }
 
 void view_types(const struct view *v, struct sink *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct name_list names = list_all_type_names(v->cluster, NULL, &a);
 
     sink_array_begin(s);
@@ -185,12 +184,11 @@ void view_types(const struct view *v, struct sink *s)
         if (type_is_member(names.items[i]))
             write_agent_type_summary(v, names.items[i], s);
     sink_end(s);
-    arena_release(&a);
 }
 
 void view_node_types(const struct view *v, const struct node *n, struct sink *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct name_list missing = {0};
 
     sink_str(s, "types");
@@ -203,5 +201,4 @@ void view_node_types(const struct view *v, const struct node *n, struct sink *s)
     sink_kv_array(s, "types_missing", missing.count);
     for (unsigned i = 0; i < missing.count; i++)
         sink_str(s, missing.items[i]);
-    arena_release(&a);
 }

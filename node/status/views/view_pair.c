@@ -39,7 +39,7 @@ void view_tiebreaker(const struct view *v, struct sink *s)
     const struct tiebreaker_side *winner = pair_find_winner(&p);
     const struct tiebreaker_side *first =
         p.status.self.node < p.status.peer.node ? &p.status.self : &p.status.peer;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_str(s, "tiebreaker");
     if (p.kind == TIEBREAKER_NONE) {
@@ -61,5 +61,4 @@ void view_tiebreaker(const struct view *v, struct sink *s)
         write_side(&p, pair_other(&p, first), s);
     }
     sink_end(s);
-    arena_release(&a);
 }

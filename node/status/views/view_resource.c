@@ -29,7 +29,7 @@ static const struct bit_name status_names[] = {
 
 static void view_expression(const struct resource *r, struct sink *s)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     resource_expression_text(r, &text);
     sink_str(s, "expression");
@@ -37,7 +37,6 @@ static void view_expression(const struct resource *r, struct sink *s)
         sink_nil(s);
     else
         s->ops->str(s, (const char *)text.data, text.len);
-    bytes_release(&text);
 }
 
 bool view_resource_is_wanted(const struct resource *r)
@@ -155,7 +154,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
 
 static void view_private(const struct type *t, const struct property *p, struct sink *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct property shown = property_masked(t, p, &a);
     const struct type_property *known = t != NULL ? type_find_property(t, p->name) : NULL;
 
@@ -163,7 +162,6 @@ static void view_private(const struct type *t, const struct property *p, struct 
     if (known != NULL && known->kind == TYPE_MULTI_SZ && shown.type == PROPERTY_SZ)
         shown.type = PROPERTY_MULTI_SZ;
     view_property(&shown, false, s);
-    arena_release(&a);
 }
 
 static void view_resource_properties(const struct type *t, const struct resource *r, struct sink *s)
@@ -292,7 +290,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
     view_role(v, r, s);
     view_policy(v, r, s);
     if (detail == VIEW_ALL) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const struct type *t = get_type_for_redaction(v->cluster, r, &a);
 
         view_number_or_nil("changed_index", r->changed_index, s);
@@ -305,7 +303,6 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_resource_properties(t, r, s);
         view_pending(t, run, s);
         view_own_defaults(r, s);
-        arena_release(&a);
         view_nodes_without_type(v, "type_missing_on", r->type, s);
         sink_str(s, "disk_guard");
         if (resource_needs_disk_protection(r))

@@ -188,7 +188,7 @@ static void write_instance_role_fields(const struct cluster *c, const struct res
 {
     static const char *const keys[] = {"timeline",    "lag_bytes", "progress",
                                        "synchronous", "waiting",   "restart"};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_kv_str(s, "role", get_promotion_role_name(r));
     sink_kv_str(s, "score", format_promotion_score(r->original, r->group->owner, &a));
@@ -202,7 +202,6 @@ static void write_instance_role_fields(const struct cluster *c, const struct res
             sink_kv_int(s, keys[i], get_replication_status_number(c, r, keys[i]));
     }
     sink_end(s);
-    arena_release(&a);
 }
 
 void view_roles(const struct view *v, const struct group *set, struct sink *s)
@@ -221,7 +220,7 @@ void view_roles(const struct view *v, const struct group *set, struct sink *s)
 void view_role(const struct view *v, const struct resource *r, struct sink *s)
 {
     const struct resource *original = resource_promotion(r) != NULL ? r : resource_promoted_by(r);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (resource_is_promotable_instance(r))
         write_instance_role_fields(v->cluster, r, s);
@@ -229,7 +228,6 @@ void view_role(const struct view *v, const struct resource *r, struct sink *s)
         view_roles(v, original->group, s);
     if (original != NULL || resource_awaits_clone_step(r))
         sink_kv_str(s, "role_text", describe_promotion_role(v->cluster, r, &a));
-    arena_release(&a);
 }
 
 bool standby_is_distant(const struct cluster *c, const struct resource *r)
@@ -242,11 +240,10 @@ bool standby_is_distant(const struct cluster *c, const struct resource *r)
  * reports the others in the attribute RESOURCE-status, which each start resets. */
 bool standby_replicates(const struct cluster *c, const struct resource *r)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *status =
         cluster_attribute(c, r->group->owner, arena_printf(&a, "%s-status", r->original->name));
 
-    arena_release(&a);
     return standby_can_be_promoted(r) || standby_is_distant(c, r) ||
            (status != NULL &&
             (strcmp(status, "HS:potential") == 0 || strcmp(status, "HS:async") == 0));

@@ -111,7 +111,7 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
     if (!group_is_set(g))
         return;
     struct set_state_summary census = set_state_summary(g);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_kv_uint(s, "copies", g->copies);
     sink_kv_uint(s, "copies_online", census.online);
@@ -130,7 +130,6 @@ void view_set(const struct view *v, const struct group *g, struct sink *s)
         sink_kv_str(s, "spare", get_reason_member_is_spare(m));
         sink_kv_str(s, "reason", describe_set_member_status(v, m, &a));
     }
-    arena_release(&a);
 }
 
 void view_clone_fields(const struct view *v, const struct resource *r, struct sink *s)

@@ -495,7 +495,7 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
 {
     const struct group *g;
     uint32_t explained = 0;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map_begin(s);
     view_why_head(v, "node", s);
@@ -523,5 +523,4 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
         }
     sink_end(s);
     sink_end(s);
-    arena_release(&a);
 }

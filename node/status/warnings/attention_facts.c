@@ -229,7 +229,7 @@ void view_attention_item(const struct attention_item *item, struct sink *s)
 
 void view_attention(const struct view *v, struct sink *s)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct attention_facts facts = gather_current_health_facts(v, clock_wall_ms(), &a);
     struct attention found;
 
@@ -242,5 +242,4 @@ void view_attention(const struct view *v, struct sink *s)
     for (unsigned i = 0; i < found.count; i++)
         view_attention_item(&found.items[i], s);
     attention_release(&found);
-    arena_release(&a);
 }

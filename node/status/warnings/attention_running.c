@@ -42,13 +42,12 @@ static const struct resource *find_unstartable_resource(const struct finder *f,
 {
     for (unsigned i = 0; i < g->resource_count; i++) {
         const struct resource *r = g->resources[i];
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         if (r->state != RESOURCE_ONLINE ||
             (r->in_force_count == 0 && cluster_level(f->facts->cluster) >= IN_FORCE_LEVEL))
             continue;
         bool is_ruled_out = explain_why_resource_cannot_start(f, r, &a) != NULL;
-        arena_release(&a);
         if (is_ruled_out)
             return r;
     }

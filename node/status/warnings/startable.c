@@ -141,7 +141,7 @@ uint32_t check_resource_can_start(const struct cluster *c, const struct command 
 {
     const struct resource *r =
         cmd->kind == COMMAND_RESOURCE_SET ? cluster_resource_by_name(c, cmd->name) : NULL;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (r == NULL && cmd->kind != COMMAND_RESOURCE_CREATE)
         return 0;
@@ -163,6 +163,5 @@ uint32_t check_resource_can_start(const struct cluster *c, const struct command 
                            arena_printf(&a, "%s does not work under Holdfast: %s", name, obstacle));
     else if (fault != NULL)
         code = set_refusal(ret, ERROR_INVALID_PARAMETER, fault);
-    arena_release(&a);
     return code;
 }

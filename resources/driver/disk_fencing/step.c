@@ -220,9 +220,8 @@ int disk_step_main(int argc, char **argv)
     alarm((unsigned)(value_number(s.order, "limit_ms") / 1000) + 1);
     s.action = value_number(s.order, "action");
     write_disk_step_result(&s, run_disk_test_step(&s), message_begin(&m));
-    struct bytes answer = message_take_bytes(&m);
+    [[gnu::cleanup(bytes_release)]] struct bytes answer = message_take_bytes(&m);
     bool is_sent = fwrite(answer.data, 1, answer.len, stdout) == answer.len && fflush(stdout) == 0;
-    bytes_release(&answer);
     disk_close(&s.disk);
     arena_release(&s.arena);
     return is_sent ? 0 : 1;

@@ -142,7 +142,7 @@ static void clean_up_orphaned_resources(struct leftover *all, size_t count, int 
 void clean_up_after_previous_monitor(const char *dir, int lock_fd)
 {
     char **paths = holds_list_leftover_files(dir);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct leftover *all;
     size_t count = 0;
 
@@ -159,5 +159,4 @@ void clean_up_after_previous_monitor(const char *dir, int lock_fd)
         free(paths[i]);
     }
     free(paths);
-    arena_release(&a);
 }

@@ -74,37 +74,34 @@ static struct bytes encode_driver_request(const struct handler_context *c,
 uint64_t driver_write_start_request(int fd, const struct handler_context *c,
                                     const uint8_t *instructions, size_t len, uint64_t *ret_clock)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct value instruction;
 
     (void)find_type_instruction(c, instructions, len, &a, &instruction);
-    struct bytes order = encode_driver_request(c, c->newest, &instruction);
+    [[gnu::cleanup(bytes_release)]] struct bytes order =
+        encode_driver_request(c, c->newest, &instruction);
     uint64_t offset = holds_append_request(fd, &order);
 
     if (offset != 0) /* The stop request comes last, since it may outgrow its space. */
         offset = *ret_clock = holds_reserve_request_space(fd, sizeof(struct limit_clock_offset));
     if (offset != 0)
         offset = holds_reserve_request_space(fd, order.len + STOP_MORE_BYTES);
-    bytes_release(&order);
-    arena_release(&a);
     return offset;
 }
 
 static bool write_stop_request(int fd, uint64_t offset, const struct handler_context *c,
                                const struct value *properties, const struct value *instruction)
 {
-    struct bytes order = encode_driver_request(c, properties, instruction);
-    bool written = holds_write_request(fd, offset, &order);
-
-    bytes_release(&order);
-    return written;
+    [[gnu::cleanup(bytes_release)]] struct bytes order =
+        encode_driver_request(c, properties, instruction);
+    return holds_write_request(fd, offset, &order);
 }
 
 uint32_t driver_write_stop_request(int fd, uint64_t offset, const struct handler_context *c,
                                    const uint8_t *instructions, size_t len,
                                    const struct value *preset, const char **ret_why)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct value instruction;
     uint32_t code = 0;
 
@@ -128,7 +125,6 @@ uint32_t driver_write_stop_request(int fd, uint64_t offset, const struct handler
                                &(struct value){.type = VALUE_NIL});
         }
     }
-    arena_release(&a);
     return code;
 }
 

@@ -65,7 +65,7 @@ bool mount_table_read(int at, const char *path, struct arena *a, struct mount_ta
 {
     int fd = openat(at, path, O_RDONLY | O_CLOEXEC);
     FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
-    struct bytes entries = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes entries = BYTES_INIT;
     struct mount_entry entry;
     char *line = NULL;
     size_t size = 0;
@@ -82,7 +82,6 @@ bool mount_table_read(int at, const char *path, struct arena *a, struct mount_ta
     *ret = (struct mount_table){.count = entries.len / sizeof entry};
     if (entries.len > 0)
         ret->entries = memcpy(arena_alloc(a, entries.len), entries.data, entries.len);
-    bytes_release(&entries);
     free(line);
     fclose(file);
     return whole;

@@ -61,13 +61,12 @@ static char *route_file_path(const struct hold *hold)
 
 void hold_routes_load(const struct hold *hold, struct route_list *ret)
 {
-    struct bytes file = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes file = BYTES_INIT;
     char *path = route_file_path(hold);
 
     ret->count = file_load(path, 0, sizeof ret->items, &file) ? file.len / sizeof *ret->items : 0;
     if (ret->count > 0)
         memcpy(ret->items, file.data, file.len);
-    bytes_release(&file);
     free(path);
 }
 

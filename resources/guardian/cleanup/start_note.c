@@ -47,37 +47,30 @@ const char *start_note_path(const char *dir, uint64_t id, struct arena *a)
 
 bool start_note_write(const char *path, const struct bytes *note)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *notes = parent_of(path, &a);
-    bool is_written =
-        (mkdir(notes, 0700) == 0 ? file_sync(parent_of(notes, &a)) : errno == EEXIST) &&
-        file_replace(path, note->data, note->len,
-                     (struct file_options){.suffix = ".new", .durability = FILE_SYNC_DIRECTORY});
-    int error = errno;
 
-    arena_release(&a);
-    errno = error;
-    return is_written;
+    return (mkdir(notes, 0700) == 0 ? file_sync(parent_of(notes, &a)) : errno == EEXIST) &&
+           file_replace(path, note->data, note->len,
+                        (struct file_options){.suffix = ".new", .durability = FILE_SYNC_DIRECTORY});
 }
 
 void start_note_remove(const char *path)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (unlink(path) == 0)
         file_sync(parent_of(path, &a));
-    arena_release(&a);
 }
 
 const struct value *start_note_read(const char *path, struct arena *a)
 {
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     const struct value *note;
 
     if (!file_load(path, 0, NOTE_BYTES_MAX, &encoded) || encoded.len == 0 ||
         msgpack_read(encoded.data, encoded.len, a, &note) != 0)
         note = NULL;
-    bytes_release(&encoded);
     return note;
 }
 
@@ -133,16 +126,14 @@ static int lock_note(const char *path)
 
 bool start_note_has_stale(const char *path)
 {
-    struct arena a = {0};
-    bool has_stale = list_stale_beside(path, &a)[0] != NULL;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    arena_release(&a);
-    return has_stale;
+    return list_stale_beside(path, &a)[0] != NULL;
 }
 
 bool start_note_await_stale(const char *path)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool is_left = false;
 
     for (const char **stale = list_stale_beside(path, &a); *stale != NULL; stale++) {
@@ -152,13 +143,12 @@ bool start_note_await_stale(const char *path)
         if (lock >= 0)
             close(lock);
     }
-    arena_release(&a);
     return is_left;
 }
 
 void start_note_remove_stale(const char *path)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     for (const char **stale = list_stale_beside(path, &a); *stale != NULL; stale++) {
         int lock = lock_note(*stale);
@@ -167,12 +157,11 @@ void start_note_remove_stale(const char *path)
         if (lock >= 0)
             close(lock);
     }
-    arena_release(&a);
 }
 
 int start_note_stop_main(const char *stale_path, start_note_stop stop)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     int lock = lock_note(stale_path), status = STALE_NOTE_SUPERSEDED;
 
     if (lock < 0 && errno == ENOENT)
@@ -195,6 +184,5 @@ int start_note_stop_main(const char *stale_path, start_note_stop stop)
     }
     if (lock >= 0)
         close(lock);
-    arena_release(&a);
     return status;
 }

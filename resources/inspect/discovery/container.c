@@ -50,13 +50,10 @@ static bool is_empty(const struct value *v)
 
 static const char *to_json(const struct value *v, struct arena *a)
 {
-    struct bytes out = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes out = BYTES_INIT;
 
     json_write(&out, v);
-    const char *text = arena_strndup(a, (const char *)out.data, out.len);
-
-    bytes_release(&out);
-    return text;
+    return arena_strndup(a, (const char *)out.data, out.len);
 }
 
 /* Get a setting of the container unless it comes from the image; else NULL. */
@@ -75,7 +72,7 @@ static void write_command(const struct container *c)
 {
     const struct value *words =
         own_setting(c, "Entrypoint") != NULL ? value_get(c->config, "Cmd") : own_setting(c, "Cmd");
-    struct bytes line = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes line = BYTES_INIT;
 
     VALUE_EACH (word, withhold_in_command(words, 0, c->s->a)) {
         const char *text = word->str;
@@ -89,7 +86,6 @@ static void write_command(const struct container *c)
     if (line.len > 0)
         sink_kv_str(c->properties, "Command",
                     arena_strndup(c->s->a, (const char *)line.data, line.len));
-    bytes_release(&line);
 }
 
 static bool is_set_by_engine(const struct container *c, const char *entry)
@@ -211,7 +207,7 @@ static const char host_options[] =
 
 static void write_options(const struct container *c)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct json_sink json;
     struct sink *out = &json.sink;
     bool has_host = false;
@@ -239,7 +235,6 @@ static void write_options(const struct container *c)
     if (text.len > strlen("{}"))
         sink_kv_str(c->properties, "Options",
                     arena_strndup(c->s->a, (const char *)text.data, text.len));
-    bytes_release(&text);
 }
 
 /* Name whatever the engine reports beyond the settings that are handled here. */

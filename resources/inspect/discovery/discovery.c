@@ -272,15 +272,13 @@ static void discover(struct subject *s, const struct value *input, struct sink *
 
 int discovery_main(void)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *input = standby_read_check_input(&a);
     struct subject s = {.a = &a, .mentions = {.a = &a}};
     struct message answer;
 
-    if (value_text(input, "dir")[0] == '\0') {
-        arena_release(&a);
+    if (value_text(input, "dir")[0] == '\0')
         return 2;
-    }
     self_offer_to_oom_killer();
     signal(SIGPIPE, SIG_IGN);
     (void)mkdir(value_text(input, "dir"), 0700);
@@ -294,6 +292,5 @@ int discovery_main(void)
     message_release(&answer);
     bytes_release(&s.pids);
     path_lookup_free(s.lookup);
-    arena_release(&a);
     return 0;
 }

@@ -105,13 +105,9 @@ bool path_is_for_scratch(const char *path)
 
 bool text_is_printable(const char *text)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     size_t len = strlen(text);
-    bool is_printable =
-        len <= PRINTABLE_BYTES_MAX && strcmp(sanitize_for_terminal(&a, text, len), text) == 0;
-
-    arena_release(&a);
-    return is_printable;
+    return len <= PRINTABLE_BYTES_MAX && strcmp(sanitize_for_terminal(&a, text, len), text) == 0;
 }
 
 void subject_add_account(struct subject *s, uid_t uid, gid_t gid)

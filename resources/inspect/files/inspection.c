@@ -113,16 +113,13 @@ static void try_access(const struct found_path *f, const struct identity *who,
 
 static const char *list_files(struct inspector *in, const struct found_path *f)
 {
-    struct bytes names = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes names = BYTES_INIT;
 
     for (const struct directory_entry *e = found_path_list(f, LISTED_ENTRIES_MAX, in->a);
          e != NULL && e->name != NULL; e++)
         if (e->type != DT_DIR && !name_is_leftover(e->name))
             bytes_printf(&names, "%s/", e->name);
-    const char *list = names.len > 0 ? arena_strndup(in->a, (char *)names.data, names.len) : "";
-
-    bytes_release(&names);
-    return list;
+    return names.len > 0 ? arena_strndup(in->a, (char *)names.data, names.len) : "";
 }
 
 static void inspect_contents(struct inspector *in, const struct found_path *f,
@@ -243,7 +240,7 @@ static struct detours find_detours(struct inspector *in, const struct descriptio
     struct detours earlier = {0}, found = {0};
 
     for (unsigned round = 0; round < 2 && (round == 0 || found.count > 0); round++) {
-        struct bytes list = BYTES_INIT;
+        [[gnu::cleanup(bytes_release)]] struct bytes list = BYTES_INIT;
 
         earlier = found;
         for (const struct described_path *p = owners->paths; p < owners->paths + owners->path_count;
@@ -261,7 +258,6 @@ static struct detours find_detours(struct inspector *in, const struct descriptio
                                  (unsigned)(list.len / sizeof *found.all)};
         if (list.len > 0)
             memcpy(found.all, list.data, list.len);
-        bytes_release(&list);
     }
     return found;
 }

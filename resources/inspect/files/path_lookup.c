@@ -354,7 +354,7 @@ const struct directory_entry *found_path_list(const struct found_path *f, unsign
 {
     int fd = f->kind == PATH_DIRECTORY ? found_path_open(f) : -1;
     DIR *directory = fd >= 0 ? fdopendir(fd) : NULL;
-    struct bytes list = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes list = BYTES_INIT;
     size_t count = 0;
 
     if (directory == NULL) {
@@ -376,7 +376,6 @@ const struct directory_entry *found_path_list(const struct found_path *f, unsign
     if (count > 0)
         memcpy(entries, list.data, list.len);
     qsort(entries, count, sizeof *entries, compare_strings);
-    bytes_release(&list);
     return entries;
 }
 

@@ -86,7 +86,7 @@ static bool read_ports(const struct value *list, struct arena *a, struct start_r
 bool start_record_read(const char *dir, uint64_t id, struct arena *a, struct start_record *ret)
 {
     char *path = record_file(dir, id);
-    struct bytes file = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes file = BYTES_INIT;
     struct start_record r = {0};
     const struct value *v;
     bool is_valid = file_load(path, O_NOFOLLOW | O_NONBLOCK, FILE_BYTES_MAX, &file) &&
@@ -102,7 +102,6 @@ bool start_record_read(const char *dir, uint64_t id, struct arena *a, struct sta
         r.gap = value_text_or(v, "gap", TEXT_BYTES_MAX, "");
         *ret = r;
     }
-    bytes_release(&file);
     free(path);
     return is_valid;
 }

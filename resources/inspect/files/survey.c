@@ -117,7 +117,7 @@ static void read_specification(const struct survey *s, struct bytes *out)
 static void store_specification(const struct survey *s, const uint8_t *given, size_t len)
 {
     const char *path = own_file(s, "specification");
-    struct bytes stored = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes stored = BYTES_INIT;
 
     read_specification(s, &stored);
     /* On a full disk the file is not replaced, and the old one must not pass for the new. */
@@ -126,7 +126,6 @@ static void store_specification(const struct survey *s, const uint8_t *given, si
                       (struct file_options){
                           .suffix = ".new", .flags = O_NOFOLLOW, .durability = FILE_SYNC_NOTHING}))
         unlink(path);
-    bytes_release(&stored);
 }
 
 /* A container uses nothing of its host but its volumes, each SOURCE:TARGET[:OPTIONS]. */
@@ -159,7 +158,7 @@ static struct start_record record_from_volumes(const struct survey *s)
 
 static void describe_resource(struct survey *s)
 {
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     struct start_record record;
 
     if (value_get(s->request, "volumes") != NULL) {
@@ -179,7 +178,6 @@ static void describe_resource(struct survey *s)
     write_extent(s, &d, digest);
     if (digest != value_number(s->request, "known_digest"))
         sink_kv_bin(s->answer, "specification", encoded.data, encoded.len);
-    bytes_release(&encoded);
 }
 
 static void load_specification(const struct survey *s, struct bytes *out)
@@ -198,7 +196,7 @@ static void load_specification(const struct survey *s, struct bytes *out)
 
 static void compare_resource(struct survey *s)
 {
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     struct description owners;
 
     load_specification(s, &encoded);
@@ -211,7 +209,6 @@ static void compare_resource(struct survey *s)
     } else {
         write_extent(s, &(struct description){.gap = "the owner has not described the service"}, 0);
     }
-    bytes_release(&encoded);
 }
 
 static void remove_unwanted_files(const char *dir, const struct value *keep)
@@ -236,7 +233,7 @@ static void answer_request(struct survey *s, uint64_t key, void (*survey)(struct
 {
     struct summary_cache cache;
     struct message answer;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     s->id = value_number(s->request, "id");
     s->in.a = &a;
@@ -256,7 +253,6 @@ static void answer_request(struct survey *s, uint64_t key, void (*survey)(struct
 
     file_write_all(STDOUT_FILENO, encoded->data, encoded->len);
     message_release(&answer);
-    arena_release(&a);
     s->in.a = NULL;
     s->in.cache = NULL;
     s->findings.a = NULL;
@@ -265,15 +261,13 @@ static void answer_request(struct survey *s, uint64_t key, void (*survey)(struct
 
 static int survey_all(void (*survey)(struct survey *))
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *input = standby_read_check_input(&a);
     struct local_ports ports = {0};
     struct survey s = {.dir = value_text(input, "dir"), .in.ports = &ports};
 
-    if (s.dir[0] == '\0') {
-        arena_release(&a);
+    if (s.dir[0] == '\0')
         return 2;
-    }
     self_offer_to_oom_killer();
     (void)mkdir(s.dir, 0700);
     char *dir = realpath(s.dir, NULL);
@@ -289,7 +283,6 @@ static int survey_all(void (*survey)(struct survey *))
     bytes_release(&s.in.loader_cache);
     local_ports_release(&ports);
     free(dir);
-    arena_release(&a);
     return 0;
 }
 

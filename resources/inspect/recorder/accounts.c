@@ -123,7 +123,7 @@ const struct record_account *accounts_find_for_process(struct accounts *all, pid
 const struct record_account *accounts_keep(struct accounts *all, const struct record_account *read)
 {
     struct arena *a = &all->arena;
-    struct bytes key = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes key = BYTES_INIT;
 
     bytes_printf(&key, "%d:%s", read->overrides_permissions, read->user);
     for (unsigned i = 0; i < read->group_count; i++)
@@ -139,7 +139,6 @@ const struct record_account *accounts_keep(struct accounts *all, const struct re
                          (struct record_account){arena_strdup(a, read->user), groups,
                                                  read->group_count, read->overrides_permissions});
     }
-    bytes_release(&key);
     return kept;
 }
 

@@ -114,7 +114,7 @@ static bool has_name(pid_t pid, const char *name)
 
 static bool is_health_check(pid_t pid)
 {
-    struct bytes variables = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes variables = BYTES_INIT;
     char path[32];
 
     snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
@@ -122,7 +122,6 @@ static bool is_health_check(pid_t pid)
     bool is_check = variables.len > 0 && memmem(variables.data, variables.len, EXEC_CHECK_VARIABLE,
                                                 sizeof EXEC_CHECK_VARIABLE) != NULL;
 
-    bytes_release(&variables);
     return is_check || has_name(pid, EXEC_CHECK_NAME);
 }
 
@@ -336,8 +335,8 @@ static int compare_times(const void *one, const void *other)
 
 void lineage_update(struct lineage *l, const struct record_sources *sources)
 {
-    struct bytes all = BYTES_INIT;
-    struct arena a = {0};
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct timespec now;
 
     if (HASH_COUNT(l->processes) > PROCESSES_MAX) {
@@ -356,6 +355,4 @@ void lineage_update(struct lineage *l, const struct record_sources *sources)
         qsort(records, count, sizeof *records, compare_times);
     for (size_t i = 0; i < count; i++)
         apply_record(l, records[i].record, records[i].ns / NS_PER_MS);
-    bytes_release(&all);
-    arena_release(&a);
 }

@@ -257,13 +257,12 @@ static void load_record(struct notes *n, const struct start_record *r, struct ac
 
 bool notes_load(struct notes *n, const char *dir, uint64_t id, uint64_t run, struct accounts *all)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct start_record r;
     bool is_current = start_record_read(dir, id, &a, &r) && r.run == run;
 
     if (is_current)
         load_record(n, &r, all);
-    arena_release(&a);
     return is_current;
 }
 

@@ -76,7 +76,7 @@ static void apply_message(struct recorder_process *p, const struct value *messag
 /* Returns false if the daemon is gone. */
 static bool read_messages(struct recorder_process *p)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *message;
     size_t used = 0;
     ssize_t n;
@@ -99,7 +99,6 @@ static bool read_messages(struct recorder_process *p)
         used += scan.position;
     }
     bytes_consume(&p->input, used);
-    arena_release(&a);
     return is_open;
 }
 

@@ -44,7 +44,7 @@ void units_add_from_driver(struct units *u, const char *top, const char *dir, ui
 static void add_unit(struct units *u, const char *name)
 {
     const char *suffix = strrchr(name, '.'), *instance = strchr(name, '@');
-    struct bytes path = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes path = BYTES_INIT;
 
     bytes_append_text(&path, "/system.slice/");
     if (instance != NULL) {
@@ -58,7 +58,6 @@ static void add_unit(struct units *u, const char *name)
         bytes_append_text(&path, ".service");
     bytes_append(&path, "", 1);
     add_cgroup(u, (const char *)path.data);
-    bytes_release(&path);
 }
 
 bool units_add_from_systemctl(struct units *u, pid_t pid)

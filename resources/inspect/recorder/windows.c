@@ -375,7 +375,7 @@ static void visit_processes(struct round *round, struct service *s)
     struct open_files_visit visit = {
         .is_thorough = s->needs_thorough_visit, .on_path = on_open_file, .data = round};
     struct noted_port ports[4 * RECORD_PORTS_MAX];
-    struct bytes list = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes list = BYTES_INIT;
 
     list_processes(r, s, &list);
     const pid_t *pids = (const pid_t *)(void *)list.data;
@@ -393,7 +393,6 @@ static void visit_processes(struct round *round, struct service *s)
     if (list.len == 0 && s->has_unseen_systemctl)
         notes_set_gap(&s->notes, "it ran systemctl, and what that started was not followed");
     bytes_release(&visit.sockets);
-    bytes_release(&list);
 }
 
 static void note_definition(struct round *round, struct service *s, const char *path)

@@ -65,7 +65,7 @@ static uint32_t redact_block(const struct log_masked *f, uint64_t block, struct 
     uint64_t begin = block * BLOCK_BYTES;
     size_t before = block > 0 ? MARGIN_BYTES : 0;
     size_t end = before + (size_t)MIN(BLOCK_BYTES, f->file_size - begin);
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     uint32_t code = read_file(f->fd, begin - before, end + MARGIN_BYTES, &text);
     struct secret_marks m = {.text = (const char *)text.data,
                              .len = text.len,
@@ -82,7 +82,6 @@ static uint32_t redact_block(const struct log_masked *f, uint64_t block, struct 
         memset(m.marked + m.len - unfinished_line_len(&text), true, unfinished_line_len(&text));
     secret_strike_marked(&m, before, (size_t)MIN(end, m.len), out);
     free(m.marked);
-    bytes_release(&text);
     return code;
 }
 
@@ -104,7 +103,7 @@ static uint64_t masked_block_start(const struct log_index *index, size_t block)
 static uint64_t hash_indexed_content(const struct log_masked *f)
 {
     uint64_t end = (uint64_t)indexed_block_count(f->index) * BLOCK_BYTES, digest;
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
 
     bytes_append(&all, &f->begins_cut, sizeof f->begins_cut);
     bytes_append(&all, f->secrets->prints.data, f->secrets->prints.len);
@@ -112,9 +111,7 @@ static uint64_t hash_indexed_content(const struct log_masked *f)
         read_file(f->fd, 0, SAMPLE_BYTES, &all);
         read_file(f->fd, end - SAMPLE_BYTES, SAMPLE_BYTES, &all);
     }
-    digest = digest_bytes(all.data, all.len);
-    bytes_release(&all);
-    return digest;
+    return digest_bytes(all.data, all.len);
 }
 
 /* A writer without O_APPEND leaves a hole of any size after a rotation. It holds no secret. */
@@ -126,7 +123,7 @@ static bool block_is_sparse_hole(const struct log_masked *f, uint64_t begin)
 static uint32_t index_extend(const struct log_masked *f)
 {
     struct log_index *index = f->index;
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     uint32_t code = 0;
 
     if (index->digest != hash_indexed_content(f))
@@ -142,7 +139,6 @@ static uint32_t index_extend(const struct log_masked *f)
             bytes_append(&index->ends, &end, sizeof end);
     }
     index->digest = hash_indexed_content(f);
-    bytes_release(&text);
     return code;
 }
 
@@ -165,7 +161,7 @@ static uint32_t redact_blocks_from(const struct log_masked *f, uint64_t block, u
 
 uint32_t log_masked_compute_size(struct log_masked *f)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     f->size = f->file_size;
     if (f->secrets->prints.len == 0)
@@ -176,13 +172,12 @@ uint32_t log_masked_compute_size(struct log_masked *f)
         code = redact_blocks_from(f, block, UINT64_MAX, &text);
     f->left_out = f->grows ? unfinished_line_len(&text) : 0;
     f->size = masked_block_start(f->index, block) + text.len - f->left_out;
-    bytes_release(&text);
     return code;
 }
 
 uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most, struct bytes *out)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     size_t block = 0;
 
     if (from >= f->size)
@@ -196,6 +191,5 @@ uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most,
     uint32_t code = redact_blocks_from(f, block, skipped + most, &text);
     if (code == 0 && text.len > skipped)
         bytes_append(out, text.data + skipped, (size_t)MIN(most, text.len - skipped));
-    bytes_release(&text);
     return code;
 }

@@ -50,7 +50,7 @@ static int load_secrets(const struct log_source *s, const char *path, struct log
 /* Open a service's log and its rotated file. Call close_log() even after an error. */
 static uint32_t open_log(struct log_source *s, struct log *log)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *path = log_find_for_resource(&a, s->folder, s->service, s->id);
     ino_t inode = log_inode(path);
     int error = 0;
@@ -70,7 +70,6 @@ static uint32_t open_log(struct log_source *s, struct log *log)
     }
     bool has_moved = error == 0 && log->file.fd >= 0 && log_inode(path) != inode;
 
-    arena_release(&a);
     if (has_moved)
         return ERROR_RETRY;
     return error != 0 ? error_from_errno(error) : log_masked_compute_size(&log->file);

@@ -139,10 +139,9 @@ static struct bytes missing_fingerprints(const struct log_secrets *set, const st
 
 void log_secrets_add(struct log_secrets *set, const struct secrets *s)
 {
-    struct bytes missing = missing_fingerprints(set, s);
+    [[gnu::cleanup(bytes_release)]] struct bytes missing = missing_fingerprints(set, s);
 
     bytes_append(&set->prints, missing.data, missing.len);
-    bytes_release(&missing);
     sort_and_deduplicate(set);
 }
 
@@ -181,7 +180,7 @@ static void flag_secret_pieces_of_length(const struct holder *const *holders, si
 void log_secrets_find_in_text(const struct log_secrets *sets, size_t count, struct secret_marks *m)
 {
     const struct holder **by_len[SECRET_PIECE_BYTES_MAX + 1] = {0};
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     for (size_t k = 0; k < count; k++)
         for (size_t i = 0; i < fingerprint_count(&sets[k]); i++) {
@@ -202,7 +201,6 @@ void log_secrets_find_in_text(const struct log_secrets *sets, size_t count, stru
     for (size_t len = SECRET_STRUCK_BYTES_MIN; len <= SECRET_PIECE_BYTES_MAX; len++)
         if (by_len[len] != NULL)
             flag_secret_pieces_of_length(by_len[len], len, m);
-    arena_release(&a);
 }
 
 /* ------------------------------------------------------------------ the file */
@@ -268,12 +266,11 @@ static int write_salt(int fd, struct log_secrets *set)
 static int append_missing_fingerprints(int fd, const struct log_secrets *set,
                                        const struct secrets *s, size_t at)
 {
-    struct bytes missing = missing_fingerprints(set, s);
+    [[gnu::cleanup(bytes_release)]] struct bytes missing = missing_fingerprints(set, s);
     int error = missing.len > 0 ? write_at(fd, missing.data, missing.len, at) : 0;
 
     if (error == 0 && missing.len > 0 && fdatasync(fd) != 0)
         error = errno;
-    bytes_release(&missing);
     return error;
 }
 

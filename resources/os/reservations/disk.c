@@ -177,7 +177,7 @@ enum disk_result disk_open(struct disk *d, const char *path)
 /* Any disk may hang, so open only those whose WWID may match. */
 enum disk_result disk_open_by_wwid(struct disk *d, const char *id, unsigned skip)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool found = false;
 
     *d = (struct disk){0};
@@ -189,7 +189,6 @@ enum disk_result disk_open_by_wwid(struct disk *d, const char *id, unsigned skip
         if (!found)
             disk_close(d);
     }
-    arena_release(&a);
     return found ? DISK_OK
                  : disk_fail(d, DISK_UNAVAILABLE,
                              "no disk with the WWID %s answers. Check that the disk is attached to "

@@ -108,7 +108,7 @@ enum disk_result multipath_check_setup(struct disk *d, const char *directory, st
 
 enum disk_result multipath_register(struct disk *d, uint64_t key)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *argv[] = {"mpathpersist",
                           "--out",
                           "--register-ignore",
@@ -131,6 +131,5 @@ enum disk_result multipath_register(struct disk *d, uint64_t key)
             "mpathpersist could not register a key on %s (%s). Check `multipath -ll`, and "
             "that multipathd runs with \"reservation_key file\" for this map",
             d->path, tool_output_line(r, &a));
-    arena_release(&a);
     return result;
 }

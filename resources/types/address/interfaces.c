@@ -52,15 +52,13 @@ int interface_get(uint32_t index, struct interface *ret)
 
 static int read_ipv4_setting(const char *interface, const char *name)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     char path[128];
 
     snprintf(path, sizeof path, "/proc/sys/net/ipv4/conf/%s/%s", interface, name);
     file_load(path, 0, sizeof path, &text);
     bytes_append(&text, "", 1);
-    int value = text.len > 1 ? (int)strtol((const char *)text.data, NULL, 10) : -1;
-    bytes_release(&text);
-    return value;
+    return text.len > 1 ? (int)strtol((const char *)text.data, NULL, 10) : -1;
 }
 
 int interface_get_arp_setting(const char *interface, const char *name)
@@ -99,7 +97,7 @@ static void on_address_message(const struct nlmsghdr *m, void *data)
 int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_list *ret)
 {
     const struct ifaddrmsg fixed = {.ifa_family = family};
-    struct bytes found = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes found = BYTES_INIT;
     struct netlink_request request;
     int error = EINTR;
 
@@ -111,7 +109,6 @@ int interfaces_list_addresses(uint8_t family, struct arena *a, struct assigned_l
     *ret = (struct assigned_list){.count = found.len / sizeof *ret->all};
     if (found.len > 0)
         ret->all = memcpy(arena_alloc(a, found.len), found.data, found.len);
-    bytes_release(&found);
     return error;
 }
 

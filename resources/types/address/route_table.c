@@ -173,7 +173,7 @@ void route_table_attach_filter(int fd, const struct route_facts *f)
         BPF_STMT(BPF_RET | BPF_K, route_plan_is_needed(f) ? UINT32_MAX : 0),
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, DESTINATION_AT),
     };
-    struct bytes filter = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes filter = BYTES_INIT;
 
     bytes_append(&filter, steps, sizeof steps);
     for (size_t i = 0; i < f->peer_count; i++)
@@ -183,7 +183,6 @@ void route_table_attach_filter(int fd, const struct route_facts *f)
     bytes_append(&filter, &(struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0), sizeof *steps);
     const struct sock_fprog program = {(uint16_t)(filter.len / sizeof *steps), (void *)filter.data};
     setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
-    bytes_release(&filter);
 }
 
 /* Be selective: each route change for which this returns true costs a dump of all tables. */

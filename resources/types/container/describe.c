@@ -16,7 +16,7 @@ static void keep_response(struct bytes *arrived, void *kept)
  * NULL if it does not answer. */
 static const char *get_json(struct driver *d, const char *kind, const char *name, const char *what)
 {
-    struct bytes body = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes body = BYTES_INIT;
     const struct engine_request r = {
         .method = "GET",
         .path = arena_printf(&d->call, "/%s/%s%s", kind, engine_url_escape(name, &d->call), what),
@@ -24,13 +24,9 @@ static const char *get_json(struct driver *d, const char *kind, const char *name
         .receive = keep_response,
         .data = &body};
     struct engine_answer a = engine_call_api(d, &r);
-    const char *text = a.ok && body.len > 0
-                           ? arena_strndup(&d->call, (const char *)body.data, body.len)
-                       : a.status != 0 ? "null"
-                                       : NULL;
-
-    bytes_release(&body);
-    return text;
+    return a.ok && body.len > 0 ? arena_strndup(&d->call, (const char *)body.data, body.len)
+           : a.status != 0      ? "null"
+                                : NULL;
 }
 
 /* Get the items of a JSON array with the definition of each named volume. */

@@ -68,10 +68,9 @@ static enum driver_outcome find_device(struct driver *d, const char **ret)
 static const char *wait_until_device_unused(struct driver *d, const char *where, uint32_t ms)
 {
     for (uint64_t end_ms = clock_boot_ms() + ms; clock_boot_ms() < end_ms; poll(NULL, 0, POLL_MS)) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         bool is_used = describe_device_use(where, &a) != NULL;
 
-        arena_release(&a);
         if (!is_used)
             return NULL;
     }

@@ -357,11 +357,10 @@ static void wait_for_former_driver(struct driver *d)
 
     driver_progress(UNLIMITED_MS, "an fsck or mount started by a previous driver process");
     while (!mounted && !wait_until_device_free(PAUSE_MS_MAX)) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         mounted = mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &a, &mounts) &&
                   mount_table_find(&mounts, &hold) != NULL;
-        arena_release(&a);
     }
     /* An image file gets a new loop device now, so find() must not see the old cleanup record. */
     if (!mounted && (hold.mount.flags & HOLD_MOUNT_LOOP) != 0)

@@ -108,7 +108,7 @@ enum agent_search agent_find(const char *type_name, struct arena *a, struct agen
 
 void agents_list(FILE *out)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *top = arena_printf(&a, "%s/resource.d", agent_root());
 
     for (const char **provider = list_valid_names(top, &a); *provider != NULL; provider++) {
@@ -118,5 +118,4 @@ void agents_list(FILE *out)
             if (is_executable_file(arena_printf(&a, "%s/%s", dir, *name)))
                 fprintf(out, FAMILY "%s:%s\n", *provider, *name);
     }
-    arena_release(&a);
 }

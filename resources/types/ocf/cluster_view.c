@@ -98,12 +98,11 @@ static void cache_view(enum view_extent extent, const struct value *answer, stru
 static const struct value *load_cached_view(enum view_extent extent, struct arena *a)
 {
     const char *path = view_cache_path(extent, a);
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     const struct value *answer;
     bool is_known = path != NULL && file_load(path, 0, VIEW_BYTES_MAX, &encoded) &&
                     msgpack_read(encoded.data, encoded.len, a, &answer) == 0;
 
-    bytes_release(&encoded);
     return is_known ? answer : NULL;
 }
 
@@ -232,10 +231,9 @@ static uint64_t new_client_id(void)
 static void wait_until_write_applied(uint64_t index, uint64_t end_ms)
 {
     for (int pause_ms = APPLY_MS;; pause_ms = pause_ms < AGAIN_MS ? 2 * pause_ms : pause_ms) {
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         struct cluster_view v = cluster_view_get(VIEW_ATTRIBUTES, &a);
 
-        arena_release(&a);
         if (v.kind != VIEW_CURRENT || v.index >= index || clock_boot_ms() >= end_ms)
             return;
         poll(NULL, 0, pause_ms);

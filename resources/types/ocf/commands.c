@@ -23,7 +23,7 @@ static void print_type(const struct type *t)
 
 static int describe_agent(const char *type_name)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct metadata *m = arena_alloc(&a, sizeof *m);
     const char *wrong = NULL;
     struct agent agent;
@@ -39,7 +39,6 @@ static int describe_agent(const char *type_name)
     } else {
         fprintf(stderr, "%s\n", wrong);
     }
-    arena_release(&a);
     return status;
 }
 

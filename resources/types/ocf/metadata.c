@@ -66,7 +66,7 @@ uint32_t metadata_parse_time_ms(const char *text)
 /* Get the text of `e` after its last start tag, as one line. `*ret_last` gets that element. */
 static const char *get_text_after_last_tag(const struct xml *e, const struct xml **ret_last)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     const struct xml *last = e;
 
     for (const struct xml *at = e->children; at != NULL;
@@ -76,7 +76,6 @@ static const char *get_text_after_last_tag(const struct xml *e, const struct xml
         bytes_append_text(&text, at->text);
     const char *line =
         join_lines((const char *)text.data, text.len, DESCRIPTION_BYTES_MAX, e->arena);
-    bytes_release(&text);
     *ret_last = last;
     return line;
 }

@@ -93,12 +93,9 @@ bool tools_is_tool_name(const char *program)
 int run_emulated_tool(int argc, char **argv)
 {
     const struct tool *tool = tool_find(argv[0]);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct tool_call c = {.tool = tool->name, .argc = argc, .argv = argv, .a = &a};
-    int status = tool->run(&c);
-
-    arena_release(&a);
-    return status;
+    return tool->run(&c);
 }
 
 static bool make_symlink(const char *dir, const char *name, const char *target, struct arena *a)

@@ -91,7 +91,7 @@ static struct copy parse_instance_state(struct instance *in, const struct value 
 static void save_properties_and_digest(struct instance *in)
 {
     static struct arena kept;
-    struct bytes encoded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
     struct msgpack_sink m;
 
     msgpack_sink_init(&m, &encoded);
@@ -103,7 +103,6 @@ static void save_properties_and_digest(struct instance *in)
     sink_value(&m.sink, value_get(answer, "attributes"));
     sink_value(&m.sink, value_get(answer, "copies"));
     digest = digest_bytes(encoded.data, encoded.len);
-    bytes_release(&encoded);
 }
 
 static bool parse_cluster_view(struct instance *in)

@@ -82,16 +82,11 @@ const char **instance_get_list_property(struct instance *in, const char *name)
 
 char *instance_read_file(struct instance *in, const char *path)
 {
-    struct bytes content = BYTES_INIT;
-    char *text = NULL;
+    [[gnu::cleanup(bytes_release)]] struct bytes content = BYTES_INIT;
 
-    if (file_load(path, O_NONBLOCK, FILE_BYTES_MAX, &content))
-        text = arena_strndup(&in->arena, content.len > 0 ? (char *)content.data : "", content.len);
-    int error = errno;
-
-    bytes_release(&content);
-    errno = error;
-    return text;
+    if (!file_load(path, O_NONBLOCK, FILE_BYTES_MAX, &content))
+        return nullptr;
+    return arena_strndup(&in->arena, content.len > 0 ? (char *)content.data : "", content.len);
 }
 
 uint64_t elapsed_ms(uint64_t since_ms)

@@ -21,13 +21,12 @@ static bool wait_for_socket(const struct session *s, short events, uint64_t end_
 static void save_error_message(struct session *s, const char *text)
 {
     const char *refusal = strstr(text, "FATAL:"); /* libpq prints a line for each host tried. */
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     /* The server's errors may quote its configuration. Those of libpq name only the address. */
     if (refusal != NULL || !text_starts_with(text, "connection to server "))
         text = quote_first_line(refusal != NULL ? refusal : text, &a);
     snprintf(s->error, sizeof s->error, "%.*s", (int)strcspn(text, "\n"), text);
-    arena_release(&a);
 }
 
 static enum sql_outcome close_after_error(struct session *s)

@@ -226,13 +226,12 @@ static int run_control_action(struct driver *d, uint32_t function, uint32_t time
 static const char *test_configuration(struct driver *d, const struct standby_service *service)
 {
     enum { SCRIPT_BYTES_MAX = 64 << 10 };
-    struct bytes script = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes script = BYTES_INIT;
     const char *text = "";
 
     if (file_load(driver_text(d, "ScriptFilepath"), O_NONBLOCK, SCRIPT_BYTES_MAX, &script) &&
         script.len > 0)
         text = arena_strndup(&d->call, (const char *)script.data, script.len);
-    bytes_release(&script);
     return standby_test_configuration(&(struct config_test){.service = service, .shell_text = text},
                                       &d->call);
 }

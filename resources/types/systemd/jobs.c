@@ -23,7 +23,7 @@ void jobs_extend_start_deadline(struct driver *d, struct manager *m, const char 
 
 void on_unit_changed(struct manager *m, sd_bus_message *signal)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct service s;
 
     if (sd_bus_message_skip(signal, "s") >= 0 && service_parse(signal, &a, &s) >= 0 &&
@@ -31,7 +31,6 @@ void on_unit_changed(struct manager *m, sd_bus_message *signal)
         m->has_exited |= m->is_idle && !service_is_up(&s);
         m->is_idle = service_is_up_without_job(&s);
     }
-    arena_release(&a);
 }
 
 static uint64_t ms_since(uint64_t at_us)

@@ -101,7 +101,7 @@ static void save_cursor(struct copy *c)
 
 static void copy_new_entries(struct copy *c, bool reopens)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     int bytes = 0;
 
     if (reopens)
@@ -123,7 +123,6 @@ static void copy_new_entries(struct copy *c, bool reopens)
     }
     if (bytes > 0)
         runtime_file_write(c->cursor_file_path, c->position, &a);
-    arena_release(&a);
 }
 
 /* Standard input is a socket on which the driver sends how long to wait for the last entries. */

@@ -23,10 +23,9 @@ static struct hold make_dependent_units_record(const struct driver *d)
 
 bool unit_is_not_a_resource(const char *unit)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     bool is_resource = unit_has_drop_in(unit, &a);
 
-    arena_release(&a);
     return !is_resource;
 }
 

@@ -82,7 +82,7 @@ static void add_units_that_start_service(struct bytes *names, const struct servi
 static int find_autostart(struct driver *d, struct manager *m, const struct service *s,
                           struct starter *ret)
 {
-    struct bytes names = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes names = BYTES_INIT;
     struct service boot, unit = *s;
     int rc = service_read(m, "default.target", &d->call, &boot);
 
@@ -98,7 +98,6 @@ static int find_autostart(struct driver *d, struct manager *m, const struct serv
             break;
         rc = service_read(m, ((const char **)(void *)names.data)[at], &d->call, &unit);
     }
-    bytes_release(&names);
     return rc;
 }
 

@@ -61,7 +61,7 @@ static void write_guest(virDomainPtr domain, struct arena *a, struct sink *out)
 
 void describe_foreign_guest(struct guest *g)
 {
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
     struct json_sink json;
 
     g->connection = connect_if_present();
@@ -77,5 +77,4 @@ void describe_foreign_guest(struct guest *g)
     }
     sink_end(&json.sink);
     fwrite(text.data, 1, text.len, stdout);
-    bytes_release(&text);
 }

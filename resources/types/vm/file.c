@@ -17,12 +17,11 @@ static const struct file_options durably = {
 
 const char *file_read(const char *path, struct arena *a)
 {
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     const char *text = NULL;
 
     if (file_load(path, 0, TEXT_BYTES_MAX, &all))
         text = arena_strndup(a, (const char *)all.data, all.len);
-    bytes_release(&all);
     return text;
 }
 
@@ -34,16 +33,14 @@ bool file_write(const char *path, const char *text)
 bool file_copy(const char *from, const char *to)
 {
     uint64_t version = file_version(from);
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     bool done = file_load(from, O_NOFOLLOW | O_NONBLOCK, COPY_BYTES_MAX, &all);
 
     if (done && file_version(from) != version) {
         errno = EAGAIN;
         done = false;
     }
-    done = done && file_replace(to, all.data, all.len, durably);
-    bytes_release(&all);
-    return done;
+    return done && file_replace(to, all.data, all.len, durably);
 }
 
 uint64_t file_version(const char *path)

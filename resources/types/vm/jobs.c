@@ -92,7 +92,7 @@ static const struct xml *read_status_of_guest(const struct guest *g, struct aren
 
 enum start_phase jobs_read_start_phase(const struct guest *g)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct xml *status = read_status_of_guest(g, &a);
     const struct xml *job = xml_find(status, "job");
     enum start_phase phase = status != NULL ? START_IS_OVER : START_UNKNOWN;
@@ -101,18 +101,14 @@ enum start_phase jobs_read_start_phase(const struct guest *g)
         phase = START_UNDER_WAY;
     else if (xml_is(job, "async", "snapshot"))
         phase = START_POSSIBLE;
-    arena_release(&a);
     return phase;
 }
 
 bool jobs_migration_is_confirmed(const struct guest *g)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct xml *job = xml_find(read_status_of_guest(g, &a), "job");
-    bool is_confirmed = xml_is(job, "async", "migration out") && xml_is(job, "phase", "confirm3");
-
-    arena_release(&a);
-    return is_confirmed;
+    return xml_is(job, "async", "migration out") && xml_is(job, "phase", "confirm3");
 }
 
 /* Poll: inotify is quicker, but a machine allows only 128 instances, and may have more guests. */
@@ -184,17 +180,15 @@ const char *jobs_lock_resource_if_busy(struct guest *g)
 
 bool jobs_have_block_job(const char *file)
 {
-    struct arena a = {0};
-    bool has_job = first_disk_job(read_status_file(file, &a)) != NULL;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    arena_release(&a);
-    return has_job;
+    return first_disk_job(read_status_file(file, &a)) != NULL;
 }
 
 /* A block copy or an active commit is not pivoted, so the guest keeps its present images. */
 bool jobs_abort(virDomainPtr domain, const char *file)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct xml *status = read_status_file(file, &a), *job = first_disk_job(status);
     bool has_jobs = find_guest_job(status) != NULL || job != NULL;
 
@@ -205,6 +199,5 @@ bool jobs_abort(virDomainPtr domain, const char *file)
         for (; job != NULL; job = next_known_disk_job(xml_next(job)))
             virDomainBlockJobAbort(domain, disk_of_block_job(job),
                                    VIR_DOMAIN_BLOCK_JOB_ABORT_ASYNC);
-    arena_release(&a);
     return has_jobs;
 }

@@ -202,12 +202,11 @@ static void *transfer_thread(void *argument)
 
     if (run_libvirt_transfer_call(r) != 0) {
         const char *locked = r->transfer.domain == NULL ? find_lock_error() : NULL;
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         /* libvirt's error may quote the guest's definition, or the output of QEMU. */
         snprintf(r->error, sizeof r->error, "%s",
                  quote_private(locked != NULL ? locked : virGetLastErrorMessage(), &a));
-        arena_release(&a);
         r->result = locked != NULL ? TRANSFER_LOCKED : TRANSFER_FAILED;
         if (r->transfer.kind == TRANSFER_MIGRATE)
             r->result = classify_migration_error();

@@ -194,13 +194,10 @@ static atomic_uint clock_requests; /* The clock-setting thread runs while this i
 
 static bool guest_clock_has_custom_offset(virDomainPtr domain)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct xml *clock = xml_find(definition_read_live(domain, &a), "clock");
-    bool has = xml_is(clock, "offset", "absolute") ||
-               (xml_is(clock, "offset", "variable") && !xml_is(clock, "adjustment", "0"));
-
-    arena_release(&a);
-    return has;
+    return xml_is(clock, "offset", "absolute") ||
+           (xml_is(clock, "offset", "variable") && !xml_is(clock, "adjustment", "0"));
 }
 
 /* Set the guest's clock if it is behind. Returns false if that should be retried. */

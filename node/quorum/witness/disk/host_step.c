@@ -66,7 +66,7 @@ static void on_setup_step_exit(int end, void *data)
 {
     struct witness_host *h = data;
     const struct value *answer;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *fault;
 
     if (end == SUBPROCESS_TIMED_OUT)
@@ -78,7 +78,6 @@ static void on_setup_step_exit(int end, void *data)
         rpc_reply_error(h->request, ERROR_NOT_QUORUM_CAPABLE, fault);
     else
         rpc_reply(h->request, &h->output);
-    arena_release(&a);
     bytes_release(&h->input);
     bytes_release(&h->output);
     h->step = NULL;

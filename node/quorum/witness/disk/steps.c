@@ -361,7 +361,7 @@ static bool run_step(struct step *s)
 int witness_step_run(const struct config *config)
 {
     struct step s = {.config = config, .volume = VOLUME_INIT};
-    struct bytes input = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes input = BYTES_INIT;
     struct message m;
     struct sink *out = message_begin_map(&m);
 
@@ -378,7 +378,6 @@ int witness_step_run(const struct config *config)
     sink_kv_bool(out, "forgets", s.forgets);
     const struct bytes *output = message_bytes(&m);
     done = file_write_all(STDOUT_FILENO, output->data, output->len);
-    bytes_release(&input);
     message_release(&m);
     arena_release(&s.arena);
     return done ? 0 : 1;

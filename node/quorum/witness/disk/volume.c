@@ -227,7 +227,7 @@ bool volume_format(struct volume *v, const char *uuid)
 
 static bool rescan_witness_disk(struct volume *v)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct stat s;
 
     if (fstat(v->fd, &s) != 0)
@@ -236,7 +236,6 @@ static bool rescan_witness_disk(struct volume *v)
     bool done = r.fault == NULL || volume_fail(v, "%s", r.fault);
     if (r.warning != NULL)
         log_warn("witness", "%s", r.warning);
-    arena_release(&a);
     return done;
 }
 

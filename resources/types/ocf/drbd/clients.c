@@ -119,7 +119,7 @@ static int block_client(const char *path, const struct bytes *sockets,
 
 int drbd_clients_block(const char *path)
 {
-    struct bytes sockets = BYTES_INIT, list = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes sockets = BYTES_INIT, list = BYTES_INIT;
     int error = tcp_sockets_walk(true, collect_server_socket, &sockets);
     const struct tcp_socket *s;
 
@@ -132,8 +132,6 @@ int drbd_clients_block(const char *path)
         /* Ignore errors: the routing rule suffices if the kernel cannot reset connections. */
         tcp_sockets_reset(s, 1, UINT64_MAX);
     }
-    bytes_release(&list);
-    bytes_release(&sockets);
     return error;
 }
 
@@ -156,14 +154,13 @@ static void delete_blackhole_rules(const struct blocked *b)
 
 const char *drbd_clients_unblock(const char *path, struct arena *a)
 {
-    struct bytes sockets = BYTES_INIT, list = BYTES_INIT, kept = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes sockets = BYTES_INIT, list = BYTES_INIT,
+                                                 kept = BYTES_INIT;
     const char *warning = NULL;
     const struct blocked *b;
 
-    if (!file_load(path, 0, FILE_BYTES_MAX, &list)) {
-        bytes_release(&list);
+    if (!file_load(path, 0, FILE_BYTES_MAX, &list))
         return NULL;
-    }
     bool is_known = tcp_sockets_walk(true, collect_server_socket, &sockets) == 0;
     for (size_t i = 0; (b = blocked_client_at(&list, i)) != NULL; i++) {
         char client[INET6_ADDRSTRLEN], local[INET6_ADDRSTRLEN];
@@ -183,8 +180,5 @@ const char *drbd_clients_unblock(const char *path, struct arena *a)
         unlink(path);
     else if (kept.len < list.len)
         file_replace(path, kept.data, kept.len, (struct file_options){0});
-    bytes_release(&kept);
-    bytes_release(&list);
-    bytes_release(&sockets);
     return warning;
 }

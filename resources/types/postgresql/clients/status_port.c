@@ -72,7 +72,7 @@ static struct served_status read_status(int holds)
  * with a part of the request unread would reset it, and could take the answer along. */
 static bool serve_client(int fd, struct client *c, int holds)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (c->is_answered)
         c->len = 0;
@@ -88,7 +88,6 @@ static bool serve_client(int fd, struct client *c, int holds)
 
     send(fd, answer, strlen(answer), MSG_NOSIGNAL);
     shutdown(fd, SHUT_WR);
-    arena_release(&a);
     c->is_answered = true;
     return true;
 }

@@ -178,7 +178,7 @@ static const char *compose_maps(struct instance *in, struct hidden_rule hidden, 
 {
     const char *superuser = access_superuser(in);
     char *rest = arena_strdup(&in->arena, lines);
-    struct bytes text = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes text = BYTES_INIT;
 
     bytes_printf(&text, SETTINGS_HEADING "%s%s# %s\n", own_map_line(in, in->user, superuser),
                  hidden.is_peer ? own_map_line(in, superuser, superuser) : "", path);
@@ -195,10 +195,7 @@ static const char *compose_maps(struct instance *in, struct hidden_rule hidden, 
         else if (line[0] != '\0' && line[0] != '#')
             bytes_printf(&text, "%s\n", line);
     }
-    const char *result = arena_strndup(&in->arena, (char *)text.data, text.len);
-
-    bytes_release(&text);
-    return result;
+    return arena_strndup(&in->arena, (char *)text.data, text.len);
 }
 
 /* ------------------------------------------------------- Holdfast's own rules */

@@ -105,7 +105,7 @@ static bool load_shared_file(struct instance *in, const char *name, struct bytes
 /* VACUUM FULL gives the catalog a file with another number. */
 static const char *find_catalog_file(struct instance *in, uint32_t catalog)
 {
-    struct bytes map = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes map = BYTES_INIT;
     uint32_t number = 0;
     bool is_loaded = load_shared_file(in, "pg_filenode.map", &map);
 
@@ -113,7 +113,6 @@ static const char *find_catalog_file(struct instance *in, uint32_t catalog)
          at += MAP_ENTRY_BYTES)
         if (read_32(map.data + at) == catalog)
             number = read_32(map.data + at + sizeof number);
-    bytes_release(&map);
     return instance_text(in, "%" PRIu32, number);
 }
 
@@ -121,7 +120,7 @@ static const char *find_catalog_file(struct instance *in, uint32_t catalog)
 static const char *search_catalog(struct instance *in, uint32_t oid, const char *preferred)
 {
     struct choice best = {.catalog = oid, .preferred = preferred, .rank = UINT32_MAX};
-    struct bytes catalog = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes catalog = BYTES_INIT;
 
     if (load_shared_file(in, find_catalog_file(in, oid), &catalog) && catalog.len > PAGE_ITEMS) {
         size_t size = read_16(catalog.data + PAGE_SIZE_AND_VERSION) & 0xFF00;
@@ -129,7 +128,6 @@ static const char *search_catalog(struct instance *in, uint32_t oid, const char 
         for (size_t at = 0; size > 0 && at + size <= catalog.len; at += size)
             consider_page(in, catalog.data + at, size, &best);
     }
-    bytes_release(&catalog);
     return best.name;
 }
 

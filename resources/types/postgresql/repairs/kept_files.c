@@ -59,7 +59,7 @@ static const char *kept_path(struct instance *in, const char *name)
 /* Get the names in `directory` that match `pattern`, each after a slash. */
 static char *list_names(struct instance *in, const char *directory, const char *pattern)
 {
-    struct bytes names = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes names = BYTES_INIT;
     DIR *dir = opendir(directory);
 
     for (const struct dirent *e = NULL; dir != NULL && (e = readdir(dir)) != NULL;)
@@ -67,11 +67,7 @@ static char *list_names(struct instance *in, const char *directory, const char *
             bytes_printf(&names, "/%s", e->d_name);
     if (dir != NULL)
         closedir(dir);
-    char *text =
-        names.len > 0 ? arena_strndup(&in->arena, (char *)names.data + 1, names.len - 1) : NULL;
-
-    bytes_release(&names);
-    return text;
+    return names.len > 0 ? arena_strndup(&in->arena, (char *)names.data + 1, names.len - 1) : NULL;
 }
 
 /* ------------------------------------------------------------ single files */

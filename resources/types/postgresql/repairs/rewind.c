@@ -42,12 +42,9 @@ static struct {
 
 static const char *load_text(struct instance *in, const char *path)
 {
-    struct bytes loaded = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes loaded = BYTES_INIT;
     bool has_text = file_load(path, 0, FILE_BYTES_MAX, &loaded) && loaded.len > 0;
-    const char *text = has_text ? arena_strndup(&in->arena, (char *)loaded.data, loaded.len) : "";
-
-    bytes_release(&loaded);
-    return text;
+    return has_text ? arena_strndup(&in->arena, (char *)loaded.data, loaded.len) : "";
 }
 
 /* --------------------------------------------------------- the fingerprint */
@@ -162,7 +159,7 @@ static bool take_fingerprint(struct instance *in, struct fingerprint *f)
 
 static const char *list_wal(struct instance *in)
 {
-    struct bytes names = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes names = BYTES_INIT;
     DIR *dir = opendir(instance_text(in, "%s/pg_wal", in->data));
 
     bytes_printf(&names, "\n");
@@ -170,10 +167,7 @@ static const char *list_wal(struct instance *in)
         bytes_printf(&names, "%s\n", e->d_name);
     if (dir != NULL)
         closedir(dir);
-    const char *text = arena_strndup(&in->arena, (char *)names.data, names.len);
-
-    bytes_release(&names);
-    return text;
+    return arena_strndup(&in->arena, (char *)names.data, names.len);
 }
 
 /* A file that pg_rewind was fetching may be incomplete, and would fail each later rewind. */
@@ -192,14 +186,13 @@ static void remove_fetched_wal(struct instance *in, const char *former)
 static void zero_from(const char *path, uint64_t offset, uint64_t segment_bytes)
 {
     const struct file_options options = {.suffix = ".new", .durability = FILE_SYNC_DIRECTORY};
-    struct bytes segment = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes segment = BYTES_INIT;
     bool is_loaded = file_load(path, 0, segment_bytes, &segment);
 
     if (is_loaded && offset < segment.len)
         memset(segment.data + offset, 0, segment.len - offset);
     if (is_loaded ? !file_replace(path, segment.data, segment.len, options) : errno != ENOENT)
         driver_log("cannot erase the abandoned WAL in %s: %s", path, strerror(errno));
-    bytes_release(&segment);
 }
 
 /* pg_rewind leaves this copy its own segment with the fork. The server reads that one if the source

@@ -49,14 +49,13 @@ static uint64_t digest_subject(gnutls_x509_crt_t certificate)
 
 static uint64_t find_named_addresses(gnutls_x509_crt_t certificate, const char *floating)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     char *rest = arena_strdup(&a, floating);
     uint64_t names = 0;
 
     for (const char *ip = NULL; (ip = strsep(&rest, ",")) != NULL;)
         names =
             names << 1 | (ip[0] != '\0' && gnutls_x509_crt_check_hostname(certificate, ip) != 0);
-    arena_release(&a);
     return names;
 }
 
@@ -117,7 +116,7 @@ uint64_t certificates_digest_authorities(const char *pem)
     const gnutls_datum_t text = text_datum(pem);
     gnutls_x509_crt_t *list = NULL;
     unsigned count = 0;
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     uint64_t sum = 0;
 
     if (gnutls_x509_crt_list_import2(&list, &count, &text, GNUTLS_X509_FMT_PEM, 0) < 0)
@@ -134,7 +133,6 @@ uint64_t certificates_digest_authorities(const char *pem)
         gnutls_x509_crt_deinit(list[i]);
     }
     gnutls_free((void *)list);
-    arena_release(&a);
     return sum;
 }
 

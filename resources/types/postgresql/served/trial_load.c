@@ -28,13 +28,11 @@ static bool write_file(struct instance *in, const char *name, const void *data, 
 
 static bool copy_file(struct instance *in, const char *name)
 {
-    struct bytes content = BYTES_INIT;
-    bool is_copied = file_load(instance_text(in, "%s/%s", in->data, name), O_NONBLOCK,
-                               CONTROL_BYTES_MAX, &content) &&
-                     write_file(in, name, content.data, content.len);
+    [[gnu::cleanup(bytes_release)]] struct bytes content = BYTES_INIT;
 
-    bytes_release(&content);
-    return is_copied;
+    return file_load(instance_text(in, "%s/%s", in->data, name), O_NONBLOCK, CONTROL_BYTES_MAX,
+                     &content) &&
+           write_file(in, name, content.data, content.len);
 }
 
 static void remove_directory(struct instance *in)

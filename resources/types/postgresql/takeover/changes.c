@@ -311,7 +311,7 @@ static const char *list_lost_variables(struct instance *in, pid_t pid)
         "PGSYSCONFDIR PG_GRANDPARENT_PID PG_OOM_ADJUST_FILE PG_OOM_ADJUST_VALUE";
     static const char *const families[] = {
         "LC_", "XDG_", "SUDO_", "SSH_", "SYSTEMD_", "DBUS_", "MEMORY_PRESSURE_", "PATRONI_"};
-    struct bytes all = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     const char *lost = "";
 
     file_load(instance_text(in, "/proc/%d/environ", pid), 0, ENVIRONMENT_BYTES_MAX, &all);
@@ -326,7 +326,6 @@ static const char *list_lost_variables(struct instance *in, pid_t pid)
             is_lost &= !text_starts_with(name, families[i]);
         lost = is_lost ? finding_append(in, lost, name) : lost;
     }
-    bytes_release(&all);
     return lost;
 }
 

@@ -67,13 +67,12 @@ void trial_close(struct instance *in)
 const char *trial_encode_control_file(struct instance *in)
 {
     char *text = arena_alloc(&in->arena, 2 * CONTROL_BYTES + 1);
-    struct bytes control = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes control = BYTES_INIT;
 
     if (file_load(instance_text(in, "%s/global/pg_control", in->data), O_NONBLOCK,
                   CONTROL_FILE_BYTES_MAX, &control))
         for (size_t i = 0; i < MIN(control.len, CONTROL_BYTES); i++)
             snprintf(text + 2 * i, 3, "%02x", control.data[i]);
-    bytes_release(&control);
     return text;
 }
 

@@ -150,7 +150,7 @@ static void summarize(struct summarizer *s, const struct value *guest)
 {
     const char *given = value_text(guest, "domain");
     bool is_owner = value_is_true(guest, "is_owner");
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (given[0] != '/' || is_owner)
         connect_to(s, value_text(guest, "uri"));
@@ -166,7 +166,6 @@ static void summarize(struct summarizer *s, const struct value *guest)
     }
     if (found.domain != NULL || found.problem != NULL)
         print_summary(value_number(guest, "id"), given, &found);
-    arena_release(&a);
 }
 
 int summary_run_command(void)

@@ -29,7 +29,7 @@ struct listed_guest *gate_list_read(const char *path, struct arena *a)
 bool gate_list_write(const char *path, const struct listed_guest *first, struct arena *a)
 {
     const char *present = file_read(path, a);
-    struct bytes lines = BYTES_INIT;
+    [[gnu::cleanup(bytes_release)]] struct bytes lines = BYTES_INIT;
 
     for (const struct listed_guest *g = first; g != NULL; g = g->next)
         if (g->key != NULL && strpbrk(g->key, "\t\n") == NULL)
@@ -38,6 +38,5 @@ bool gate_list_write(const char *path, const struct listed_guest *first, struct 
     bytes_append(&lines, "", 1);
     const char *text = arena_strdup(a, (const char *)lines.data);
 
-    bytes_release(&lines);
     return (present != NULL && strcmp(present, text) == 0) || file_write(path, text);
 }

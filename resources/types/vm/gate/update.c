@@ -77,13 +77,12 @@ static void read_names_from_files(struct update *u)
 
     VALUE_EACH (guest, value_get(u->input, "guests")) {
         const char *domain = text_property(u, guest, "Domain");
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
         const char *xml = domain[0] == '/' ? file_read(domain, &a) : NULL;
         const char *name = xml != NULL ? xml_text(xml_find(xml_parse(xml, &a, NULL), "name")) : "";
 
         if (name[0] != '\0')
             g->key = arena_strdup(&u->arena, name);
-        arena_release(&a);
         g = g->next;
     }
 }

@@ -105,7 +105,7 @@ static enum verdict ask_cluster(const struct start_attempt *attempt, const struc
 /* Several resources may name the guest. The consent of one is enough. */
 int gate_verdict_main(const struct start_attempt *attempt)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *refusal = NULL;
 
     for (const struct listed_guest *g = gate_list_read(attempt->list, &a); g != NULL; g = g->next) {
@@ -120,6 +120,5 @@ int gate_verdict_main(const struct start_attempt *attempt)
 
     if (refusal != NULL)
         fprintf(stderr, "%s\n", refusal);
-    arena_release(&a);
     return status;
 }

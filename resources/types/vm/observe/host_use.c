@@ -27,7 +27,7 @@ static bool is_first_on_its_link(const struct xml *first, const struct xml *inte
 
 bool host_use_read(virDomainPtr domain, struct host_use *ret)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct xml *live = definition_read_detailed(domain, &a);
     const struct xml *first = xml_find(live, "devices/interface");
     /* libvirt prints KiB. This is the size up to which a balloon lets the guest grow. */
@@ -44,7 +44,6 @@ bool host_use_read(virDomainPtr domain, struct host_use *ret)
             len += (size_t)snprintf(use.links + len, sizeof use.links - len, "%s%s",
                                     len > 0 ? " " : "", name);
     }
-    arena_release(&a);
     if (runs)
         *ret = use;
     return runs;

@@ -608,7 +608,7 @@ static struct xml *read_record_with_checkpoints(const char *path, struct arena *
 
 void metadata_stamp_images(const char *kept, const char *const *images)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *path = arena_printf(&a, "%s/" KEPT_METADATA, kept);
     struct xml *record = read_record_with_checkpoints(path, &a);
 
@@ -619,12 +619,11 @@ void metadata_stamp_images(const char *kept, const char *const *images)
             xml_copy(stamps, stamp_take_durably(*images, &a));
         file_write(path, xml_print(record));
     }
-    arena_release(&a);
 }
 
 void metadata_check_images(const char *kept, const char *uri, const char *guest)
 {
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *path = kept != NULL ? arena_printf(&a, "%s/" KEPT_METADATA, kept) : NULL;
     struct xml *record = path != NULL ? read_record_with_checkpoints(path, &a) : NULL;
     const char *changed = NULL;
@@ -643,7 +642,6 @@ void metadata_check_images(const char *kept, const char *uri, const char *guest)
         file_write(path, xml_print(record));
     }
     qemu_close(&q);
-    arena_release(&a);
 }
 
 uint64_t metadata_version(const char *root, const char *guest, struct arena *a)

@@ -428,7 +428,7 @@ static void *recorder_thread(void *argument)
         bool is_asked = asked != answered;
         const char *to = new_path;
         struct report r = {0};
-        struct arena a = {0};
+        [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
         if (new_qemu.fd >= 0) {
             qemu_close(&k->qemu);
@@ -442,7 +442,6 @@ static void *recorder_thread(void *argument)
         if (to != NULL && strcmp(to, k->kept) != 0 && boot_state_dir_move(k->kept, to, &a))
             k->kept = to;
         run_recorder_step(k, is_asked, &r, &a);
-        arena_release(&a);
         pthread_mutex_lock(&lock);
         if (memcmp(&r, &report, sizeof r) != 0)
             eventfd_write(report_fd, 1);

@@ -13,7 +13,7 @@ void key_load(const char *setting, struct access_key *ret)
 {
     const char *path = secret_path(setting);
     char source[160] = "the key";
-    struct bytes text = {0};
+    [[gnu::cleanup(bytes_release)]] struct bytes text = {0};
 
     if (path == NULL) {
         bytes_append_text(&text, setting);
@@ -25,5 +25,4 @@ void key_load(const char *setting, struct access_key *ret)
     const char *fault = access_key_parse(&text, ret);
     if (fault != NULL)
         fail("%s %s", source, fault);
-    bytes_release(&text);
 }
