@@ -86,8 +86,8 @@ enum { PARAMS_FAULT_BYTES = 400 };
  * Returns 0, or a code with the reason in `fault`. A parameter that the call does not have is
  * refused, and the message names it. If it were ignored, a typing error would make the call do
  * something that the client does not want. A parameter that is nil counts as missing. */
-uint32_t method_check_params(const struct method *m, const struct value *params, const char *beside,
-                             char fault[PARAMS_FAULT_BYTES]);
+[[nodiscard]] uint32_t method_check_params(const struct method *m, const struct value *params,
+                                           const char *beside, char fault[PARAMS_FAULT_BYTES]);
 /* Return whether `list`, which ends with a nameless entry, has the parameter `name`. */
 bool params_include(const struct param *list, const char *name);
 bool param_is_given(const struct value *params, const char *key);

@@ -18,7 +18,7 @@ enum error_code {
 const char *error_name(uint32_t code);   /* "ERROR_GROUP_NOT_FOUND"; or "unknown". */
 const char *error_text(uint32_t code);   /* The meaning, without a full stop. */
 const char *error_advice(uint32_t code); /* Advice on what to do, or "". */
-uint32_t error_from_errno(int errnum);   /* The code nearest to `errnum`; 0 for 0. */
+[[nodiscard]] uint32_t error_from_errno(int errnum); /* The code nearest to `errnum`; 0 for 0. */
 /* Return whether `code` says nothing about a call itself: another node, or the same one later, may
  * well carry it out. Clients repeat such calls. */
 bool error_is_transient(uint32_t code);

@@ -11,26 +11,26 @@
 
 /* Read at most `size` - 1 bytes with one read(), append a NUL, and return the length. On failure
  * `text` is empty. Like file_read_line() and file_read_number(), this allocates no memory. */
-ssize_t file_read_prefix(const char *path, char *text, size_t size);
+[[nodiscard]] ssize_t file_read_prefix(const char *path, char *text, size_t size);
 /* Like file_read_prefix(), but keep only the first line, without its newline. */
-bool file_read_line(const char *path, char *text, size_t size);
+[[nodiscard]] bool file_read_line(const char *path, char *text, size_t size);
 /* Read the decimal number that the file begins with. EINVAL: it begins with something else. */
-bool file_read_number(const char *path, uint64_t *ret);
+[[nodiscard]] bool file_read_number(const char *path, uint64_t *ret);
 /* Get the rest of the first line that begins with `prefix`. `size` must suffice for that whole
  * line. ENODATA: there is no such line. */
-bool file_find_line(const char *path, const char *prefix, char *text, size_t size);
+[[nodiscard]] bool file_find_line(const char *path, const char *prefix, char *text, size_t size);
 
 /* Append a whole file to `out`. EFBIG: `out` has grown beyond `bytes_max`. What was read before a
  * failure stays in `out`. `flags` are further flags for open(). */
-bool file_load(const char *path, int flags, size_t bytes_max, struct bytes *out);
-bool file_load_fd(int fd, size_t bytes_max, struct bytes *out);
+[[nodiscard]] bool file_load(const char *path, int flags, size_t bytes_max, struct bytes *out);
+[[nodiscard]] bool file_load_fd(int fd, size_t bytes_max, struct bytes *out);
 
 /* Write all of `data`, continuing after signals and short writes. */
-bool file_write_all(int fd, const void *data, size_t len);
+[[nodiscard]] bool file_write_all(int fd, const void *data, size_t len);
 /* Write a setting to an existing file in /proc or /sys. */
-bool file_write_setting(const char *path, const char *text);
+[[nodiscard]] bool file_write_setting(const char *path, const char *text);
 /* Make the contents of a file, or the entries of a directory, durable. */
-bool file_sync(const char *path);
+[[nodiscard]] bool file_sync(const char *path);
 
 /* How much of a file that was just replaced survives a power cut. */
 enum file_durability {
@@ -52,7 +52,8 @@ struct file_options {
 
 /* Replace a file atomically: a reader sees the old contents or the new ones. On failure the old
  * file stays, unless only the sync of the directory has failed. */
-bool file_replace(const char *path, const void *data, size_t len, struct file_options options);
+[[nodiscard]] bool file_replace(const char *path, const void *data, size_t len,
+                                struct file_options options);
 
 /* Return whether `path` is a directory, not a link, that only this user can write to. */
 bool file_is_private_directory(const char *path);

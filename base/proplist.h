@@ -62,7 +62,7 @@ enum proplist_syntax {
 };
 
 /* Check `data`: 0 if it is a list in layout `width`, or a code from the table above. */
-uint32_t proplist_check(const void *data, size_t len, enum proplist_width width);
+[[nodiscard]] uint32_t proplist_check(const void *data, size_t len, enum proplist_width width);
 
 /* ---------------------------------------------------------------- reading */
 
@@ -91,8 +91,8 @@ struct proplist_property {
 };
 
 /* Check a list, and begin before its first property. */
-uint32_t proplist_open(const void *data, size_t len, enum proplist_width width,
-                       struct proplist *ret);
+[[nodiscard]] uint32_t proplist_open(const void *data, size_t len, enum proplist_width width,
+                                     struct proplist *ret);
 /* Get the next property; false at the end. */
 bool proplist_next(struct proplist *list, struct proplist_property *ret);
 /* Get the next value of a property, beginning with the first; false at the end. */
@@ -104,22 +104,24 @@ char *proplist_name(const struct proplist_property *property, struct arena *aren
 
 /* Typed access. Each function returns 0 on success. If the value has another type, it writes
  * nothing and returns ERROR_CLUSTER_PROPERTY_DATA_TYPE_MISMATCH. */
-uint32_t proplist_value_dword(const struct proplist_value *value, uint32_t *ret);
+[[nodiscard]] uint32_t proplist_value_dword(const struct proplist_value *value, uint32_t *ret);
 /* SZ, EXPAND_SZ or EXPANDED_SZ, as UTF-8. */
-uint32_t proplist_value_sz(const struct proplist_value *value, struct arena *arena,
-                           const char **ret);
+[[nodiscard]] uint32_t proplist_value_sz(const struct proplist_value *value, struct arena *arena,
+                                         const char **ret);
 /* Get the strings of a MULTI_SZ as UTF-8, with NULL after the last one. */
-uint32_t proplist_value_multi_sz(const struct proplist_value *value, struct arena *arena,
-                                 const char *const **ret, size_t *ret_count);
+[[nodiscard]] uint32_t proplist_value_multi_sz(const struct proplist_value *value,
+                                               struct arena *arena, const char *const **ret,
+                                               size_t *ret_count);
 
 /* Find the next property that is named `name` (UTF-8); the position of `list` does not change.
  * Returns ERROR_FILE_NOT_FOUND if there is none. The typed functions get the property's first
  * value, and also return the errors of proplist_value_...(). */
-uint32_t proplist_find(const struct proplist *list, const char *name,
-                       struct proplist_property *ret);
-uint32_t proplist_find_dword(const struct proplist *list, const char *name, uint32_t *ret);
-uint32_t proplist_find_sz(const struct proplist *list, const char *name, struct arena *arena,
-                          const char **ret);
+[[nodiscard]] uint32_t proplist_find(const struct proplist *list, const char *name,
+                                     struct proplist_property *ret);
+[[nodiscard]] uint32_t proplist_find_dword(const struct proplist *list, const char *name,
+                                           uint32_t *ret);
+[[nodiscard]] uint32_t proplist_find_sz(const struct proplist *list, const char *name,
+                                        struct arena *arena, const char **ret);
 
 /* ---------------------------------------------------------------- writing */
 
@@ -155,7 +157,7 @@ uint32_t proplist_add_values(struct proplist_builder *b, const char *name,
  *
  * Returns 0, the code of proplist_check(), or ERROR_INVALID_PARAMETER if the result would be longer
  * than PROPLIST_BYTES_MAX. On any error, `out` is unchanged. */
-uint32_t proplist_convert(const void *data, size_t len, enum proplist_width from,
-                          enum proplist_width to, struct bytes *out);
+[[nodiscard]] uint32_t proplist_convert(const void *data, size_t len, enum proplist_width from,
+                                        enum proplist_width to, struct bytes *out);
 
 #endif

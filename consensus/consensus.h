@@ -173,9 +173,9 @@ bool consensus_library_fits(void);
 /* Check the directory, load it, start. `snapshot` and other callbacks may be called from inside.
  * Returns 0 with *ret, or an error code with *ret_why (to free) that names the file and what to
  * do. */
-uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
-                        const struct consensus_callbacks *callbacks, void *data,
-                        struct consensus **ret, char **ret_why);
+[[nodiscard]] uint32_t consensus_open(uv_loop_t *loop, const struct consensus_config *config,
+                                      const struct consensus_callbacks *callbacks, void *data,
+                                      struct consensus **ret, char **ret_why);
 /* Let a node that was opened `held` vote, follow and lead. Before this call, the node appears
  * unreachable to the other nodes. Its log is already loaded, though, and consensus_log_end() tells
  * where the log ends. */
@@ -294,9 +294,9 @@ bool consensus_is_handing_over(const struct consensus *c);
  *
  * A new server is a spare at first; it becomes a stand-by, then a voter. Before it becomes a voter
  * it must catch up with the log; if it cannot, the change fails after seconds. */
-uint32_t consensus_add(struct consensus *c, uint32_t id, const char *address);
-uint32_t consensus_assign(struct consensus *c, uint32_t id, enum consensus_role role);
-uint32_t consensus_remove(struct consensus *c, uint32_t id);
+[[nodiscard]] uint32_t consensus_add(struct consensus *c, uint32_t id, const char *address);
+[[nodiscard]] uint32_t consensus_assign(struct consensus *c, uint32_t id, enum consensus_role role);
+[[nodiscard]] uint32_t consensus_remove(struct consensus *c, uint32_t id);
 bool consensus_is_changing(const struct consensus *c);
 uint64_t consensus_changes_begun(const struct consensus *c); /* By this process. */
 

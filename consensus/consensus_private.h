@@ -230,7 +230,7 @@ bool third_vote_is_due(const struct consensus *c);
 
 /* Open the folder of the log, and do the repairs and checks that do not need libraft. Returns 0, or
  * a code with *ret_why (to free). The caller closes *acked, also after an error. */
-uint32_t consensus_open_dir(const char *dir, struct acked **acked, char **ret_why);
+[[nodiscard]] uint32_t consensus_open_dir(const char *dir, struct acked **acked, char **ret_why);
 
 /* consensus_ref() keeps `c` from being released until the matching consensus_unref(). */
 void consensus_ref(struct consensus *c);

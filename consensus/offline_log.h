@@ -11,7 +11,7 @@
 struct offline_log;
 
 /* Load a stopped node's Raft log from `dir` (borrowed). Returns 0, or a code; free *ret_why. */
-uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_why);
+[[nodiscard]] uint32_t offline_log_open(const char *dir, struct offline_log **ret, char **ret_why);
 void offline_log_close(struct offline_log *l);
 
 /* Get the newest snapshot's cluster state (borrowed) and log position; false if there is none. */

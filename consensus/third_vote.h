@@ -35,9 +35,10 @@ void consensus_cast_third_vote(struct consensus *c, uint64_t id);
 
 /* Change the configuration, as consensus_add() and its siblings do. The third voter is added as a
  * spare. It needs no log to be promoted. */
-uint32_t consensus_add_third_voter(struct consensus *c, uint64_t random, const char *label);
-uint32_t consensus_promote_third_voter(struct consensus *c);
-uint32_t consensus_remove_third_voter(struct consensus *c);
+[[nodiscard]] uint32_t consensus_add_third_voter(struct consensus *c, uint64_t random,
+                                                 const char *label);
+[[nodiscard]] uint32_t consensus_promote_third_voter(struct consensus *c);
+[[nodiscard]] uint32_t consensus_remove_third_voter(struct consensus *c);
 
 /* This node's view of the other voter of a pair. Times are by clock_boot_ms(). */
 struct pair_progress {

@@ -9,6 +9,7 @@
 
 /* Refuse `cmd` before it is proposed if the newest functional level would refuse it, although the
  * cluster's current level accepts it. Returns 0 or the error code. Changes no state. */
-uint32_t cluster_precheck_command(struct cluster *c, const struct command *cmd, struct reply *ret);
+[[nodiscard]] uint32_t cluster_precheck_command(struct cluster *c, const struct command *cmd,
+                                                struct reply *ret);
 
 #endif

@@ -33,14 +33,14 @@ void cluster_apply(struct cluster *c, uint64_t stamp_ms, const struct command *c
 /* Read a state that cluster_write() wrote. Returns 0 or ERROR_INVALID_DATA, or
  * ERROR_CLUSTER_INCOMPATIBLE_VERSIONS if the state is of a functional level that this build does
  * not know (*ret untouched). */
-uint32_t cluster_read(const struct value *v, struct cluster **ret);
+[[nodiscard]] uint32_t cluster_read(const struct value *v, struct cluster **ret);
 /* What is wrong with a state, and with which object: "group web violates `...`". */
 struct state_fault {
     char text[NAME_BYTES_MAX + 256];
 };
 /* Like cluster_read(), and with an error also say why in *ret_fault. */
-uint32_t cluster_read_with_fault(const struct value *v, struct cluster **ret,
-                                 struct state_fault *ret_fault);
+[[nodiscard]] uint32_t cluster_read_with_fault(const struct value *v, struct cluster **ret,
+                                               struct state_fault *ret_fault);
 
 /* Assert everything that must hold between objects. For tests and debug builds. */
 void cluster_check(const struct cluster *c);

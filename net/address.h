@@ -13,7 +13,7 @@ struct address {
 
 /* Parse `text`. If it has no port, use `port_default`; if that is 0, the port is required. Returns
  * 0 or ERROR_INVALID_PARAMETER; *ret is written only on success. */
-uint32_t address_parse(const char *text, uint16_t port_default, struct address *ret);
+[[nodiscard]] uint32_t address_parse(const char *text, uint16_t port_default, struct address *ret);
 /* Parse the addresses of several nodes of one cluster, with commas between them. A node on the same
  * host as the one before it needs only its port: `10.0.0.1:7401,7402`. A Unix socket must be the
  * only address, since its path may have commas. */
@@ -22,7 +22,8 @@ struct address_list {
     unsigned count; /* At least 1. */
     struct address items[ADDRESS_LIST_MAX];
 };
-uint32_t address_list_parse(const char *text, uint16_t port_default, struct address_list *ret);
+[[nodiscard]] uint32_t address_list_parse(const char *text, uint16_t port_default,
+                                          struct address_list *ret);
 /* True for 127.0.0.0/8, ::1, "localhost" and Unix sockets. */
 bool address_is_loopback(const struct address *a);
 /* Get the canonical text; `buf` of 300 bytes always suffices. Returns buf. */

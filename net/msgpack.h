@@ -31,7 +31,8 @@ void msgpack_sink_encoded(struct msgpack_sink *m, const void *object, size_t len
 /* Decode `data`, which must be exactly one object, into `a`; strings and bytes are copied to `a`.
  * Returns 0, or ERROR_INVALID_DATA if the object is cut short, is followed by more bytes, is nested
  * too deep, or has extension types or invalid headers. */
-uint32_t msgpack_read(const void *data, size_t len, struct arena *a, const struct value **ret);
+[[nodiscard]] uint32_t msgpack_read(const void *data, size_t len, struct arena *a,
+                                    const struct value **ret);
 
 /* Finds where the first object of a stream ends, without allocating. A zeroed struct is ready; it
  * remembers where it was between calls, so that every byte of a slow stream is read only once. */

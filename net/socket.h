@@ -14,7 +14,7 @@ struct socket_path {
     int folder; /* -1: not needed. */
 };
 /* Returns 0 or an error; ERROR_FILENAME_EXCED_RANGE if the last component alone is too long. */
-uint32_t socket_path_open(const char *path, struct socket_path *ret);
+[[nodiscard]] uint32_t socket_path_open(const char *path, struct socket_path *ret);
 /* Call it once the socket is bound, or connect() has been called. Keeps errno. */
 void socket_path_close(struct socket_path *p);
 

@@ -18,7 +18,8 @@ void daemon_set_lease_callbacks(struct pulse_config *config);
 void daemon_set_rollback_callbacks(struct rollback_config *config);
 
 /* Read the address book, and complete `config` as advertise_address_find() does. */
-uint32_t daemon_load_addresses(struct daemon *d, struct config *config, char **ret_why);
+[[nodiscard]] uint32_t daemon_load_addresses(struct daemon *d, struct config *config,
+                                             char **ret_why);
 /* Get the HOST:PORT by which this machine knows the node's configured address. */
 const char *daemon_get_local_address(const struct daemon *d, char text[300]);
 /* Begin to use all networks. Needs the API and consensus. */
@@ -58,8 +59,8 @@ void daemon_learn_address(uint32_t id, const char *address, void *data);
 /* See rollback.h. */
 void daemon_on_log_progress(uint32_t id, uint64_t term, uint64_t index, void *data);
 const char *daemon_get_data_dir_generation(void *data);
-uint32_t daemon_check_peer_dir_rollback(uint32_t id, const char *mark, const char **ret_why,
-                                        void *data);
+[[nodiscard]] uint32_t daemon_check_peer_dir_rollback(uint32_t id, const char *mark,
+                                                      const char **ret_why, void *data);
 uint64_t daemon_get_cluster_origin(void *data);
 /* Stop this node permanently. daemon_on_evicted(): the node is no longer a member.
  * daemon_on_data_dir_rollback(): its data directory has lost what it had acknowledged. `message` is

@@ -34,6 +34,6 @@ void salvage_list_log(const struct offline_log *log, uint64_t first, uint64_t la
 
 /* Copy the node's data to a new directory in `dir`. Returns 0 with its path, or a code with the
  * reason; the caller frees *ret_text. */
-uint32_t salvage_back_up_data(const char *dir, char **ret_text);
+[[nodiscard]] uint32_t salvage_back_up_data(const char *dir, char **ret_text);
 
 #endif

@@ -45,7 +45,7 @@ void json_write(struct bytes *out, const struct value *v);
 
 /* Decode `text`, which must be exactly one value (RFC 8259) without repeated keys, into `a`.
  * Returns 0, or ERROR_INVALID_DATA with a message with the position in *ret_why. */
-uint32_t json_read(const char *text, size_t len, struct arena *a, const struct value **ret,
-                   const char **ret_why);
+[[nodiscard]] uint32_t json_read(const char *text, size_t len, struct arena *a,
+                                 const struct value **ret, const char **ret_why);
 
 #endif

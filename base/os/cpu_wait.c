@@ -74,7 +74,7 @@ static uint64_t read_status(struct cpu_wait_thread *t)
     [[gnu::cleanup(bytes_release)]] struct bytes status = BYTES_INIT;
     char path[PATH_BYTES];
 
-    file_load(thread_file_path(t, "status", path), 0, STATUS_BYTES_MAX, &status);
+    (void)file_load(thread_file_path(t, "status", path), 0, STATUS_BYTES_MAX, &status);
     bytes_append(&status, "", 1);
     const char *text = (const char *)status.data;
     uint64_t thread_count = status_number(text, "\nThreads:");

@@ -17,7 +17,7 @@
 #include <sys/types.h>
 
 /* Record `init`, the live PID 1 of the services, in a marker file. Returns 0 or an error code. */
-uint32_t init_marker_record_pid(const char *dir, pid_t init);
+[[nodiscard]] uint32_t init_marker_record_pid(const char *dir, pid_t init);
 void init_marker_clear(const char *dir);
 /* Return whether the kernel may still be killing the services of a dead monitor process. Call this
  * only while no process holds the monitor's lock file. */

@@ -19,8 +19,8 @@ enum { BOOT_ID_BYTES = 64 };
 void boot_id(char ret[BOOT_ID_BYTES]); /* "unknown" if it cannot be read. */
 
 /* Set the mark, unless it is set already. Returns 0 or an error code. */
-uint32_t reset_mark_set(const char *dir);
-uint32_t reset_mark_clear(const char *dir);
+[[nodiscard]] uint32_t reset_mark_set(const char *dir);
+[[nodiscard]] uint32_t reset_mark_clear(const char *dir);
 /* Return whether the mark was set in this boot. A mark that cannot be read counts as set. */
 bool reset_mark_is_set(const char *dir);
 

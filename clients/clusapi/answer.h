@@ -15,7 +15,7 @@ static inline uint32_t array_length(const struct value *list)
 const char *reply_string_at(const struct value *list, uint32_t i);
 bool text_field_is(const struct value *map, const char *key, const char *text);
 /* Get the result code from the reply to a change; RPC_S_CALL_FAILED if it has none. */
-uint32_t reply_result_code(const struct value *answer);
+[[nodiscard]] uint32_t reply_result_code(const struct value *answer);
 /* Format an object's `id` as the Windows API shows it, allocated in `a`. */
 const char *format_id(const struct value *object, enum handle_kind kind, struct arena *a);
 

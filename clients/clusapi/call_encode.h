@@ -33,8 +33,9 @@ struct call {
 /* Add the parameters of `call` to `p`. */
 void call_add_params(const struct call *call, struct call_params *p);
 /* Make the read `call` at the node of `c`, and at no other. Returns as client_call() does. */
-uint32_t call_read_at(struct client *c, const struct call *call, unsigned timeout_ms,
-                      struct arena *a, const struct value **ret, const char **ret_message);
+[[nodiscard]] uint32_t call_read_at(struct client *c, const struct call *call, unsigned timeout_ms,
+                                    struct arena *a, const struct value **ret,
+                                    const char **ret_message);
 /* Append the call to `out` as a step of whatif.run. */
 void call_encode_step(const struct call *call, struct bytes *out);
 

@@ -33,13 +33,14 @@ void connection_init(struct connection *c, struct route *route, const struct add
 void connection_release(struct connection *c);
 
 /* Connect to c->address, and learn the addresses of the other nodes from that node. */
-uint32_t connection_open(struct connection *c, unsigned timeout_ms);
+[[nodiscard]] uint32_t connection_open(struct connection *c, unsigned timeout_ms);
 
 /* Close the connection, and let the next call begin with another node. */
 void connection_leave(struct connection *c);
 
 /* Make an API call like session_call(), waiting at most `timeout_ms`. */
-uint32_t connection_call(struct connection *c, const struct call *call, unsigned timeout_ms,
-                         struct arena *a, const struct value **ret_result);
+[[nodiscard]] uint32_t connection_call(struct connection *c, const struct call *call,
+                                       unsigned timeout_ms, struct arena *a,
+                                       const struct value **ret_result);
 
 #endif

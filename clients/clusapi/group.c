@@ -97,7 +97,7 @@ DWORD WINAPI SetClusterGroupNodeList(HGROUP hGroup, DWORD NodeCount, HNODE NodeL
     for (DWORD i = 0; code == ERROR_SUCCESS && i < NodeCount; i++) {
         struct object *node = NULL;
 
-        object_get_argument(group, NodeList[i], HANDLE_NODE, &node);
+        (void)object_get_argument(group, NodeList[i], HANDLE_NODE, &node);
         if (node != NULL)
             sink_str(names, node->name);
         else

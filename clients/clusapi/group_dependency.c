@@ -186,7 +186,7 @@ static uint32_t replace_start_dependencies(const struct object *o, const struct 
         const struct call undo =
             (done < added ? make_undepend_call : make_depend_call)(o, steps[done].on, a);
 
-        send_changes(o->session, &undo, 1, NULL);
+        (void)send_changes(o->session, &undo, 1, NULL);
     }
     return code;
 }

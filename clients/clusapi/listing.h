@@ -15,18 +15,20 @@ enum listing_detail {
 
 /* Get all nodes, groups, resources, networks or interfaces, as an array. A cluster whose functional
  * level has no networks gives an empty array of them. */
-uint32_t list_objects(struct session *s, enum handle_kind kind, enum listing_detail detail,
-                      struct arena *a, const struct value **ret);
+[[nodiscard]] uint32_t list_objects(struct session *s, enum handle_kind kind,
+                                    enum listing_detail detail, struct arena *a,
+                                    const struct value **ret);
 
 /* Get an array of the nodes that may own `resource`, a reply to resource.get. */
-uint32_t list_possible_owners(struct session *s, const struct value *resource, struct arena *a,
-                              const struct value **ret);
+[[nodiscard]] uint32_t list_possible_owners(struct session *s, const struct value *resource,
+                                            struct arena *a, const struct value **ret);
 
 /* Get the cluster's name from the connected node's replica. */
-uint32_t fetch_cluster_name(struct session *s, struct arena *a, const char **ret);
+[[nodiscard]] uint32_t fetch_cluster_name(struct session *s, struct arena *a, const char **ret);
 /* Get the field `tiebreaker` of the status; NULL: the cluster has none that votes. The node answers
  * without quorum, so make a read that needs one first. */
-uint32_t fetch_voting_tiebreaker(struct session *s, struct arena *a, const struct value **ret);
+[[nodiscard]] uint32_t fetch_voting_tiebreaker(struct session *s, struct arena *a,
+                                               const struct value **ret);
 
 FILETIME filetime_from_unix_ms(uint64_t stamp_ms);
 

@@ -6,8 +6,8 @@
 #include "clients/clusapi/object.h"
 
 /* Open a session with the cluster of `name`, as OpenCluster() takes it. */
-uint32_t locate_cluster(LPCWSTR name, struct session **ret);
+[[nodiscard]] uint32_t locate_cluster(LPCWSTR name, struct session **ret);
 /* Get the NODE_CLUSTER_STATE of the node `name`, which is resolved as for OpenCluster(). */
-uint32_t get_node_cluster_state(LPCWSTR name, DWORD *ret_state);
+[[nodiscard]] uint32_t get_node_cluster_state(LPCWSTR name, DWORD *ret_state);
 
 #endif

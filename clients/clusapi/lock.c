@@ -127,10 +127,11 @@ static void lock_from_reply(const struct value *lock, HOLDFAST_LOCK *ret)
                                                              : HoldfastLockHolderOperator;
     ret->Since = get_field_as_filetime(lock, "since_ms");
     ret->Until = get_field_as_filetime(lock, "until_ms");
-    wide_copy_out(value_text(lock, "resource"), ret->Resource, &(DWORD){ARRAYSIZE(ret->Resource)});
-    wide_copy_out(value_text(value_get(lock, "by"), "name"), ret->User,
-                  &(DWORD){ARRAYSIZE(ret->User)});
-    wide_copy_out(value_text(lock, "reason"), ret->Reason, &(DWORD){ARRAYSIZE(ret->Reason)});
+    (void)wide_copy_out(value_text(lock, "resource"), ret->Resource,
+                        &(DWORD){ARRAYSIZE(ret->Resource)});
+    (void)wide_copy_out(value_text(value_get(lock, "by"), "name"), ret->User,
+                        &(DWORD){ARRAYSIZE(ret->User)});
+    (void)wide_copy_out(value_text(lock, "reason"), ret->Reason, &(DWORD){ARRAYSIZE(ret->Reason)});
 }
 
 static DWORD flags_from_reply(const struct value *lock)

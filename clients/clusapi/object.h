@@ -31,8 +31,8 @@ void *object_open(void *cluster, enum handle_kind kind, LPCWSTR name, DWORD desi
                   DWORD *ret_granted);
 /* Create an object with the call `create` (its name is filled in), and open it with full access.
  * `via` is any object of that cluster. */
-uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR name,
-                       struct call *create, void **ret);
+[[nodiscard]] uint32_t object_create(const struct object *via, enum handle_kind kind, LPCWSTR name,
+                                     struct call *create, void **ret);
 /* From now on, call `closed` for each handle that is closed. Notification ports need that. */
 void objects_on_close(void (*closed)(const void *handle));
 /* Close a handle, as the API's close functions do. */
@@ -45,11 +45,12 @@ void *handle_or_error(uint32_t code, void *handle);
 
 /* Get a reference to the object of a handle that has full access. Returns 0, ERROR_INVALID_HANDLE
  * or ERROR_ACCESS_DENIED. */
-uint32_t object_get_for_change(const void *handle, enum handle_kind kind, struct object **ret);
+[[nodiscard]] uint32_t object_get_for_change(const void *handle, enum handle_kind kind,
+                                             struct object **ret);
 /* Get a reference to the object of the second handle of a call, which must be of the same cluster
  * as `o`. Returns 0 or ERROR_INVALID_HANDLE. If `handle` is NULL, *ret is NULL. */
-uint32_t object_get_argument(const struct object *o, const void *handle, enum handle_kind kind,
-                             struct object **ret);
+[[nodiscard]] uint32_t object_get_argument(const struct object *o, const void *handle,
+                                           enum handle_kind kind, struct object **ret);
 
 /* Get an id as the API shows it, in `a`: a GUID, or the number of a node. */
 const char *object_id_text(enum handle_kind kind, uint64_t id, struct arena *a);
@@ -61,12 +62,13 @@ bool object_is_missing(enum handle_kind kind, uint32_t code);
 const char *object_reference(const struct object *o, struct arena *a);
 
 /* Read the object that has `name` as its name or id, into `a`. */
-uint32_t object_look_up(struct session *s, enum handle_kind kind, const char *name, struct arena *a,
-                        const struct value **ret);
+[[nodiscard]] uint32_t object_look_up(struct session *s, enum handle_kind kind, const char *name,
+                                      struct arena *a, const struct value **ret);
 /* Read an object as the cluster now has it, into `a`. */
-uint32_t object_fetch(const struct object *o, struct arena *a, const struct value **ret);
-uint32_t object_read(void *handle, enum handle_kind kind, struct arena *a,
-                     const struct value **ret);
+[[nodiscard]] uint32_t object_fetch(const struct object *o, struct arena *a,
+                                    const struct value **ret);
+[[nodiscard]] uint32_t object_read(void *handle, enum handle_kind kind, struct arena *a,
+                                   const struct value **ret);
 /* Get the `state_code` of `object`. Returns -1, with the last error set, if `code` is an error or
  * `object` has no state. */
 int object_state(uint32_t code, const struct value *object);
@@ -86,14 +88,15 @@ struct change {
 /* Make a change. Errors are checked in this order: ERROR_INVALID_HANDLE, ERROR_ACCESS_DENIED,
  * faults in the buffer. If there is none, returns the cluster's answer, which may be 0 or
  * ERROR_IO_PENDING. */
-uint32_t object_change(void *handle, enum handle_kind kind, struct change *change);
+[[nodiscard]] uint32_t object_change(void *handle, enum handle_kind kind, struct change *change);
 /* Make the changing call `call` about `o`, whose name is filled in. Returns the cluster's answer.
  */
-uint32_t object_send_change(const struct object *o, struct call *call);
+[[nodiscard]] uint32_t object_send_change(const struct object *o, struct call *call);
 /* Return what object_send_change() would return, without changing anything. Needs only read access.
  */
-uint32_t object_dry_run(const struct object *o, struct call *call);
+[[nodiscard]] uint32_t object_dry_run(const struct object *o, struct call *call);
 /* Rename the object to `name` with the call `method`. */
-uint32_t object_rename(void *handle, enum handle_kind kind, const char *method, LPCWSTR name);
+[[nodiscard]] uint32_t object_rename(void *handle, enum handle_kind kind, const char *method,
+                                     LPCWSTR name);
 
 #endif

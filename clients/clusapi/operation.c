@@ -35,7 +35,7 @@ static void outcome_from_reply(const struct value *answer, HOLDFAST_OUTCOME *ret
                   : text_field_is(answer, "outcome", "aborted")   ? HoldfastResultAborted
                                                                   : HoldfastResultFailed;
     ret->Code = (DWORD)value_number(answer, "code");
-    wide_copy_out(value_text(answer, "message"), ret->Message, &count);
+    (void)wide_copy_out(value_text(answer, "message"), ret->Message, &count);
     record_error_message(ret->Code, "the operation", value_text(answer, "message"));
 }
 

@@ -8,14 +8,15 @@
 
 #include "clients/clusapi/object.h"
 
-uint32_t place_open_session(const char *where, struct arena *a, struct session **ret);
-uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state);
+[[nodiscard]] uint32_t place_open_session(const char *where, struct arena *a, struct session **ret);
+[[nodiscard]] uint32_t place_node_state(const char *where, struct arena *a, DWORD *ret_state);
 /* Return whether the unreachable name `where` should be looked up as a cluster or node name. */
 bool place_may_be_alias(const char *where, struct arena *a);
 const char *place_host_name(struct arena *a);
 /* Connect to the node that has started this process as a service, and get its resource's name.
  * Returns ERROR_INVALID_HANDLE if the process is no such service. Reports no reason. */
-uint32_t place_connect_service(struct arena *a, struct client **ret, const char **ret_resource);
+[[nodiscard]] uint32_t place_connect_service(struct arena *a, struct client **ret,
+                                             const char **ret_resource);
 
 /* Compare two names of hosts, one of which may have a domain. */
 static inline bool is_same_host(const char *a, const char *b)

@@ -51,19 +51,21 @@ enum handle_kind key_path_get_object_kind(const char *path, const char **ret_res
 const char *key_path_parent_key(enum handle_kind kind);
 
 /* Read a key. ERROR_FILE_NOT_FOUND if there is none, as in a cluster that has no registry yet. */
-uint32_t store_get_key(struct session *s, const char *key, struct arena *a,
-                       struct key_content *ret);
+[[nodiscard]] uint32_t store_get_key(struct session *s, const char *key, struct arena *a,
+                                     struct key_content *ret);
 /* Read a registry key without its values' data. Each value's `len` is an upper bound. */
-uint32_t store_list(struct session *s, const char *key, struct arena *a, struct key_content *ret);
+[[nodiscard]] uint32_t store_list(struct session *s, const char *key, struct arena *a,
+                                  struct key_content *ret);
 /* Atomically read the registry values that `reads` identifies by `key` and `value.name`. Fills in
  * each type and data; `value.data` is NULL for a missing value. */
-uint32_t store_read_values(struct session *s, struct key_step *reads, unsigned count,
-                           struct arena *a);
+[[nodiscard]] uint32_t store_read_values(struct session *s, struct key_step *reads, unsigned count,
+                                         struct arena *a);
 /* Apply registry writes atomically. *ret_failed (may be NULL) is the failed step's index, or -1. */
-uint32_t store_write(struct session *s, const struct key_step *steps, unsigned count,
-                     int *ret_failed);
+[[nodiscard]] uint32_t store_write(struct session *s, const struct key_step *steps, unsigned count,
+                                   int *ret_failed);
 /* Return what store_write() would return, without changing anything. */
-uint32_t store_dry_run(struct session *s, const struct key_step *steps, unsigned count);
+[[nodiscard]] uint32_t store_dry_run(struct session *s, const struct key_step *steps,
+                                     unsigned count);
 
 /* Decode `type` and `data` from a map that the cluster sent. */
 void key_value_decode(const struct value *map, struct arena *a, struct key_value *ret);

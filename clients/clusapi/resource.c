@@ -127,7 +127,7 @@ static bool provider_has_failed(HRESOURCE handle)
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (o != NULL && object_fetch(o, &a, &resource) == ERROR_SUCCESS)
-        object_look_up(o->session, HANDLE_GROUP, value_text(resource, "group"), &a, &group);
+        (void)object_look_up(o->session, HANDLE_GROUP, value_text(resource, "group"), &a, &group);
     bool has_failed = value_number(resource, "state_code") == ClusterResourceOffline &&
                       array_length(value_get(resource, "providers")) > 0 &&
                       value_number(group, "state_code") == ClusterGroupFailed &&

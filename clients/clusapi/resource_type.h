@@ -17,22 +17,25 @@ struct type {
 };
 
 /* Returns 0, ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, or an error of the call. */
-uint32_t type_look_up(struct session *s, const char *name, struct arena *a, struct type *ret);
+[[nodiscard]] uint32_t type_look_up(struct session *s, const char *name, struct arena *a,
+                                    struct type *ret);
 /* Look up a program-defined type: fills only `name`, `agent` and `key`. Any name is accepted. */
-uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *a, struct type *t);
+[[nodiscard]] uint32_t type_look_up_custom(struct session *s, const char *name, struct arena *a,
+                                           struct type *t);
 /* Get the names of all types, with NULL after the last one. */
-uint32_t type_list_names(struct session *s, struct arena *a, const char ***ret);
+[[nodiscard]] uint32_t type_list_names(struct session *s, struct arena *a, const char ***ret);
 /* Get the type name that programs see for `resource`, a reply of the cluster. */
-uint32_t get_type_name(struct session *s, const struct value *resource, struct arena *a,
-                       const char **ret);
-uint32_t list_resources_of_type(struct session *s, const struct type *t, struct arena *a,
-                                const struct value **ret);
+[[nodiscard]] uint32_t get_type_name(struct session *s, const struct value *resource,
+                                     struct arena *a, const char **ret);
+[[nodiscard]] uint32_t list_resources_of_type(struct session *s, const struct type *t,
+                                              struct arena *a, const struct value **ret);
 /* Get the Windows resource class of a type, given the cluster's name for the type. */
 CLUSTER_RESOURCE_CLASS get_resource_class(const char *name);
 
 /* For a new resource of the type `t`: add its initial properties to the API parameters `more`; and
  * after its creation, store a program-defined type's name in the resource's registry key. */
 void add_type_defaults(const struct type *t, bool separate_monitor, struct call_params *more);
-uint32_t store_type_name_on_resource(const struct type *t, const struct object *resource);
+[[nodiscard]] uint32_t store_type_name_on_resource(const struct type *t,
+                                                   const struct object *resource);
 
 #endif

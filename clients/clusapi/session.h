@@ -22,10 +22,10 @@ struct session;
 /* Connect to the cluster that the nodes `given` belong to, through the first one that answers.
  * Waits for a node that is starting. Returns RPC_S_SERVER_UNAVAILABLE if no node answers,
  * and ERROR_ACCESS_DENIED if the socket may not be opened or the caller may not read. */
-uint32_t session_open(const struct address_list *given, struct session **ret);
+[[nodiscard]] uint32_t session_open(const struct address_list *given, struct session **ret);
 /* Connect as session_open() does, but with `login` and no other. */
-uint32_t session_open_with(const struct login_choice *login, const struct address_list *given,
-                           struct session **ret);
+[[nodiscard]] uint32_t session_open_with(const struct login_choice *login,
+                                         const struct address_list *given, struct session **ret);
 struct session *session_retain(struct session *s); /* Returns `s`. */
 void session_release(struct session *s);           /* The last call closes it. NULL is fine. */
 
@@ -54,7 +54,7 @@ unsigned session_lend(struct session *s, struct connection *c);
  * Returns what the cluster answered. If no node has answered when the time is over, returns
  * RPC_S_SERVER_UNAVAILABLE or a similar code, ERROR_TIMEOUT, or ERROR_CLUSTER_NO_QUORUM; then it is
  * unknown whether a change was made. */
-uint32_t session_call(struct session *s, const struct call *call, struct arena *a,
-                      const struct value **ret_result);
+[[nodiscard]] uint32_t session_call(struct session *s, const struct call *call, struct arena *a,
+                                    const struct value **ret_result);
 
 #endif

@@ -14,10 +14,10 @@ enum { STEPS_MAX = 1024 }; /* The most API calls in one dry run. */
 
 /* Simulate 1 to STEPS_MAX API calls, whose object names must be set. Returns the first result that
  * is neither 0 nor ERROR_IO_PENDING, or else the last call's result. */
-uint32_t dry_run_calls(struct session *s, const struct call *steps, unsigned count);
+[[nodiscard]] uint32_t dry_run_calls(struct session *s, const struct call *steps, unsigned count);
 /* Send the changes in order until one returns a nonzero code, and return that code. *ret_done (NULL
  * is fine) is the number of calls that succeeded. */
-uint32_t send_changes(struct session *s, const struct call *steps, unsigned count,
-                      unsigned *ret_done);
+[[nodiscard]] uint32_t send_changes(struct session *s, const struct call *steps, unsigned count,
+                                    unsigned *ret_done);
 
 #endif

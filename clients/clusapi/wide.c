@@ -118,7 +118,7 @@ struct proplist wide_list_of(const struct proplist_builder *built)
 {
     struct proplist list = {0};
 
-    proplist_open(built->bytes.data, built->bytes.len, built->width, &list);
+    (void)proplist_open(built->bytes.data, built->bytes.len, built->width, &list);
     return list;
 }
 

@@ -28,9 +28,10 @@ struct sink *params_add(struct call_params *p, const char *key);
 void params_write(const struct value *first, const struct call_params *p, struct bytes *out);
 
 /* Call `method` on this connection, once. `params` is a map, or NULL. */
-uint32_t request_call(struct client *c, const char *method, const struct value *params,
-                      unsigned timeout_ms, struct arena *a, const struct value **ret,
-                      const char **ret_message);
+[[nodiscard]] uint32_t request_call(struct client *c, const char *method,
+                                    const struct value *params, unsigned timeout_ms,
+                                    struct arena *a, const struct value **ret,
+                                    const char **ret_message);
 /* The parameters of a read that a node answers from its own replica, even without quorum. */
 #define STALE_READ TREE_OF(TREE_PAIR("stale", tree_bool(true)))
 
@@ -43,8 +44,9 @@ struct request_attempt {
         answer_ms; /* Timeouts for exactly_once_get_deadline(), and for the call itself. */
 };
 /* Make the attempt so that a change is applied at most once (net/client/exactly_once.h). */
-uint32_t request_attempt(struct client *c, const struct request_attempt *attempt, struct arena *a,
-                         const struct value **ret, const char **ret_message);
+[[nodiscard]] uint32_t request_attempt(struct client *c, const struct request_attempt *attempt,
+                                       struct arena *a, const struct value **ret,
+                                       const char **ret_message);
 /* Get a random client id, by which the cluster recognizes retries; never 0. */
 uint64_t request_new_client_id(void);
 

@@ -60,8 +60,8 @@ static void publish_server_info_if_requested(const struct web *web, struct arena
         !server_info_is_stored(&values, web->config->node, &answer)) {
         registry_step_add(a, &steps, "set", WEB_SERVERS_KEY, web->config->node, answer.data,
                           answer.len);
-        daemon_link_call(web->link, NULL, "registry.write", TREE_OF(TREE_PAIR("steps", steps)),
-                         CALL_MS, a, NULL, &message);
+        (void)daemon_link_call(web->link, NULL, "registry.write",
+                               TREE_OF(TREE_PAIR("steps", steps)), CALL_MS, a, NULL, &message);
     }
 }
 

@@ -28,7 +28,7 @@ struct acked;
 /* Open or make `dir`/acknowledged. Returns 0 or an error code; ERROR_FILE_CORRUPT: the file is
  * there but not ours. The disk space is reserved, so that a full disk cannot make a later write
  * fail. */
-uint32_t acked_open(const char *dir, struct acked **ret);
+[[nodiscard]] uint32_t acked_open(const char *dir, struct acked **ret);
 void acked_close(struct acked *a); /* NULL is fine. */
 
 /* Write `dir`/acknowledged again if it has vanished, and log that. A failure is left to the next
@@ -39,7 +39,7 @@ uint64_t acked_index(const struct acked *a);
 void acked_raise(struct acked *a, uint64_t index); /* No effect if not higher. */
 /* Lower the mark, and wait until the disk has it; no effect if `index` is not lower. Returns 0 or
  * the code of a failed write: then nothing may be truncated. */
-uint32_t acked_lower(struct acked *a, uint64_t index);
+[[nodiscard]] uint32_t acked_lower(struct acked *a, uint64_t index);
 
 /* Have a thread probe the disk: the thread writes the page and waits until the disk has it. There
  * is always room for the page. Returns how long the last probe has been waiting; 0 if it has ended.
@@ -50,7 +50,7 @@ uint64_t acked_probe_ms(struct acked *a);
 uint64_t acked_cut(const struct acked *a);
 /* Note a cut before entry `index`, and wait until the disk has it. Returns 0 or the code of a
  * failed write. */
-uint32_t acked_set_cut(struct acked *a, uint64_t index);
+[[nodiscard]] uint32_t acked_set_cut(struct acked *a, uint64_t index);
 
 /* An entry that is known to be committed: guard/committed.c. */
 struct acked_commit {

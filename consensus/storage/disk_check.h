@@ -19,7 +19,7 @@
 
 /* `acked` is the mark of acked.h, 0 if there is none. Returns 0; ERROR_FILE_CORRUPT with *ret_why
  * (to free) naming file, offset and fault; or the code of a failed read, also with *ret_why. */
-uint32_t raft_files_check(const char *dir, uint64_t acked, char **ret_why);
+[[nodiscard]] uint32_t raft_files_check(const char *dir, uint64_t acked, char **ret_why);
 
 /* Return whether raft has written its term, which is the first thing that raft writes. If it has,
  * this node may have voted. */

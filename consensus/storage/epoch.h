@@ -13,6 +13,6 @@ enum { EPOCH_FIRST = 1 };
  * (static). Both nodes log the reason, so it reads the same from either side.
  * The code ERROR_CLUSTER_NODE_NOT_MEMBER means that the peer's epoch is over: a peer that receives
  * this code must stop for good. */
-uint32_t epoch_refusal(uint32_t theirs, uint32_t ours, const char **ret_reason);
+[[nodiscard]] uint32_t epoch_refusal(uint32_t theirs, uint32_t ours, const char **ret_reason);
 
 #endif

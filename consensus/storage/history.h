@@ -24,6 +24,7 @@ struct history_reader {
  * (snapshot() never returned true, and the first entries are gone); ERROR_RETRY if files went away
  * in each attempt; ERROR_FILE_CORRUPT or the code of a failed read. For all codes but 0, *ret_why
  * is a text to free. */
-uint32_t history_read(const char *dir, const struct history_reader *reader, char **ret_why);
+[[nodiscard]] uint32_t history_read(const char *dir, const struct history_reader *reader,
+                                    char **ret_why);
 
 #endif

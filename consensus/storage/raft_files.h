@@ -37,7 +37,7 @@ struct raft_file {
 /* Read a file. `f` must be zeroed, or hold another file. The memory of that file is reused, because
  * the system may take longer to provide 8 MiB of new memory than to fill it. Returns 0 or an error
  * code; after an error there is nothing to free. */
-uint32_t raft_file_read(const char *path, struct raft_file *f);
+[[nodiscard]] uint32_t raft_file_read(const char *path, struct raft_file *f);
 void raft_file_free(struct raft_file *f);
 
 /* Entries that were written at once. */
@@ -64,7 +64,8 @@ bool raft_batch_entry(const struct raft_batch *b, struct raft_batch_cursor *c, u
 
 /* Count the entries of a segment to which nothing is being written, and its bytes up to the end of
  * the last entry. Returns 0 or an error code; ERROR_FILE_CORRUPT: more than zeros follow. */
-uint32_t raft_segment_measure(const char *path, uint64_t *ret_entries, size_t *ret_len);
+[[nodiscard]] uint32_t raft_segment_measure(const char *path, uint64_t *ret_entries,
+                                            size_t *ret_len);
 
 uint64_t raft_file_u64(const uint8_t *p);
 uint32_t raft_file_u32(const uint8_t *p);

@@ -37,7 +37,7 @@ bool segments_sync(const char *dir);
  * - the new, shorter segment, complete or not, if the old one still exists.
  *
  * Returns 0, or an error code with *ret_why (to free). Can be repeated after a crash. */
-uint32_t segments_repair(const char *dir, uint64_t cut, char **ret_why);
+[[nodiscard]] uint32_t segments_repair(const char *dir, uint64_t cut, char **ret_why);
 
 /* Get the first entry of the oldest open segment, which follows the closed ones; 0: the folder
  * cannot be read. */
@@ -54,6 +54,6 @@ uint64_t segments_open_first(const char *dir);
  *   the open segment belongs.
  *
  * Return 0, or an error code with *ret_why (to free). Can be repeated after a crash. */
-uint32_t segments_close_left(const char *dir, struct acked_open open, char **ret_why);
+[[nodiscard]] uint32_t segments_close_left(const char *dir, struct acked_open open, char **ret_why);
 
 #endif

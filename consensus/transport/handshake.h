@@ -24,9 +24,10 @@ bool handshake_peer_speaks_wire2(const struct value *handshake);
 
 /* Check a raft.connect request; `peer` is NULL without TLS. Returns 0, or an error code with a
  * message in *ret_fault. `caller` is filled as far as the request could be read. */
-uint32_t handshake_check_call(const struct transport_config *c, const struct tls_peer *peer,
-                              const struct value *params, struct handshake_caller *caller,
-                              const char **ret_fault);
+[[nodiscard]] uint32_t handshake_check_call(const struct transport_config *c,
+                                            const struct tls_peer *peer, const struct value *params,
+                                            struct handshake_caller *caller,
+                                            const char **ret_fault);
 /* Check the raft.connect reply from the address of node `to`. Returns an error text, or NULL. */
 const char *handshake_check_answer(const struct transport_config *c, uint32_t to,
                                    const struct tls_peer *peer, const struct value *result);

@@ -7,7 +7,7 @@
 
 /* Check `cmd->expect` before the command's handler runs: 0, or refuses. The handler reports a
  * missing object. */
-uint32_t check_expected_changed_index(const struct cluster *c, const struct command *cmd,
-                                      struct reply *reply);
+[[nodiscard]] uint32_t check_expected_changed_index(const struct cluster *c,
+                                                    const struct command *cmd, struct reply *reply);
 
 #endif

@@ -18,8 +18,8 @@ void revoke_invitations_above_access(struct cluster *c, const char *name,
 /* For a NODE_JOIN whose name and disk are valid: check_node_join_credentials() checks its key,
  * invitation and author, and returns 0 or refuses. register_joining_node_key() then lists the key
  * for node `id`. */
-uint32_t check_node_join_credentials(const struct cluster *c, const struct command *cmd,
-                                     struct reply *reply);
+[[nodiscard]] uint32_t check_node_join_credentials(const struct cluster *c,
+                                                   const struct command *cmd, struct reply *reply);
 void register_joining_node_key(struct cluster *c, const struct command *cmd, uint32_t id);
 
 #endif

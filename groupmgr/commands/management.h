@@ -5,13 +5,14 @@
 
 #include "groupmgr/state/record.h"
 
-uint32_t change_management_mode(struct cluster *c, enum management next, struct reply *reply);
+[[nodiscard]] uint32_t change_management_mode(struct cluster *c, enum management next,
+                                              struct reply *reply);
 /* Check that the cluster's management mode allows `cmd`, which may be any command. */
-uint32_t check_management_mode_allows(const struct cluster *c, const struct command *cmd,
-                                      struct reply *reply);
+[[nodiscard]] uint32_t check_management_mode_allows(const struct cluster *c,
+                                                    const struct command *cmd, struct reply *reply);
 /* Refuse `cmd`, which may be any command, if it is an offline of a service that is released or not
  * adopted yet. check_management_mode_allows() includes this since OBSERVED_OFFLINE_LEVEL. */
-uint32_t check_offline_can_stop(const struct cluster *c, const struct command *cmd,
-                                struct reply *reply);
+[[nodiscard]] uint32_t check_offline_can_stop(const struct cluster *c, const struct command *cmd,
+                                              struct reply *reply);
 
 #endif

@@ -86,15 +86,16 @@ unsigned count_blocked_dependents(const struct group_record *g, const struct nod
  * Each returns 0, or refuses. */
 
 /* Check that `g` may depend on `provider` with this kind of dependency, new or changed. */
-uint32_t group_depend_check(const struct cluster *c, const struct group_record *g,
-                            const struct group_record *provider, enum group_dependency_kind kind,
-                            struct reply *reply);
-uint32_t group_no_dependents_check(const struct group_record *g, struct reply *reply);
+[[nodiscard]] uint32_t group_depend_check(const struct cluster *c, const struct group_record *g,
+                                          const struct group_record *provider,
+                                          enum group_dependency_kind kind, struct reply *reply);
+[[nodiscard]] uint32_t group_no_dependents_check(const struct group_record *g, struct reply *reply);
 /* Check that same-node dependencies let a client move `g` to `n` (NULL: to any other node). */
-uint32_t group_colocation_check(const struct group_record *g, const struct node_record *n,
-                                struct reply *reply);
+[[nodiscard]] uint32_t group_colocation_check(const struct group_record *g,
+                                              const struct node_record *n, struct reply *reply);
 /* Check that the provider groups of `g` let a single resource of `g` start on node `n` now. */
-uint32_t group_providers_online_check(const struct group_record *g, const struct node_record *n,
-                                      struct reply *reply);
+[[nodiscard]] uint32_t group_providers_online_check(const struct group_record *g,
+                                                    const struct node_record *n,
+                                                    struct reply *reply);
 
 #endif

@@ -46,6 +46,6 @@ void operation_drop(struct cluster *c, struct group_record *g, enum cause cause,
 uint32_t move_flags_of_level(const struct cluster *c);
 bool operation_ignores_affinity(const struct operation *op);
 /* Advance the group's operation. Returns the API call's code: 0, pending or queued. */
-uint32_t operation_reply_code(struct cluster *c, struct group_record *g);
+[[nodiscard]] uint32_t operation_reply_code(struct cluster *c, struct group_record *g);
 
 #endif

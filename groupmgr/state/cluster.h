@@ -133,8 +133,8 @@ uint32_t highest_common_level(const struct cluster *c);
 /* Check a client's command before it is proposed: refuses a command or property of a later
  * functional level than the one in force. Returns 0 or the code. A replica that is behind may
  * refuse what an up-to-date one accepts. */
-uint32_t check_command_functional_level(const struct cluster *c, const struct command *cmd,
-                                        struct reply *ret);
+[[nodiscard]] uint32_t check_command_functional_level(const struct cluster *c,
+                                                      const struct command *cmd, struct reply *ret);
 /* Get the epoch: 1 at first, and one more each time that a majority was lost for good and the
  * cluster went on without it. Nodes of an older epoch do not belong to this cluster. */
 uint32_t cluster_epoch(const struct cluster *c);

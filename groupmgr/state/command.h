@@ -504,7 +504,7 @@ const struct command_info *command_info(enum command_kind k);
 void command_write(const struct command *cmd, struct sink *s);
 /* Read a command. `v` may be anything: ERROR_INVALID_DATA if it is not a valid command. Fills *ret
  * with pointers into `v` and `a`. */
-uint32_t command_read(const struct value *v, struct arena *a, struct command *ret);
+[[nodiscard]] uint32_t command_read(const struct value *v, struct arena *a, struct command *ret);
 /* True if the command sets something: `cmd->settings` may be read. */
 bool command_has_settings(const struct command *cmd);
 /* True for the kinds of command that ACCESS_LEVEL brings. */

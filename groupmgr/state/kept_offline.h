@@ -21,6 +21,6 @@ bool command_is_from_cluster_start(const struct cluster *c, const struct command
  * taken offline after the stop. */
 bool resource_is_left_offline(const struct resource *r);
 /* Refuse to let `cluster start` start the object `name`, taken offline after the stop. */
-uint32_t refuse_start_of_kept_offline(struct reply *reply, const char *name);
+[[nodiscard]] uint32_t refuse_start_of_kept_offline(struct reply *reply, const char *name);
 
 #endif

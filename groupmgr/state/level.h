@@ -386,8 +386,9 @@ enum {
 
 /* For NODE_UP and NODE_JOIN: check_node_supports_level() checks that the node `name` knows the
  * cluster's level. node_store_levels() stores the levels that the node knows. */
-uint32_t check_node_supports_level(const struct cluster *c, const char *name,
-                                   const struct level_range *known, struct reply *reply);
+[[nodiscard]] uint32_t check_node_supports_level(const struct cluster *c, const char *name,
+                                                 const struct level_range *known,
+                                                 struct reply *reply);
 void node_store_levels(struct node_record *n, const struct level_range *known);
 /* Get the highest functional level that the node supports. The result is 1 if the node last came up
  * with a build from before functional levels existed. */

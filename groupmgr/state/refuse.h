@@ -8,18 +8,18 @@
 uint32_t refuse(struct reply *reply, uint32_t code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Refuse a command because there is no object `name`, which may be NULL. */
-uint32_t refuse_unknown(struct reply *reply, uint32_t code, const char *name);
+[[nodiscard]] uint32_t refuse_unknown(struct reply *reply, uint32_t code, const char *name);
 /* Get the plural ending for a noun that follows `count` in a refusal. Below SINGULAR_LEVEL the
  * ending is "s" even if `count` is 1, since replies are part of the state. */
 const char *refusal_plural_s(const struct cluster *c, unsigned count);
 /* Refuse a list with an unknown node, or with a repeated one: "n1 is `verb` twice". */
-uint32_t check_node_list(const struct cluster *c, const struct name_list *nodes, const char *verb,
-                         struct reply *reply);
+[[nodiscard]] uint32_t check_node_list(const struct cluster *c, const struct name_list *nodes,
+                                       const char *verb, struct reply *reply);
 /* Check the flags of an online, offline or move, and the size of its options for the drivers. */
-uint32_t check_operate_arguments(const struct command *cmd, uint32_t flags_valid,
-                                 struct reply *reply);
+[[nodiscard]] uint32_t check_operate_arguments(const struct command *cmd, uint32_t flags_valid,
+                                               struct reply *reply);
 /* Find the resource `name`, or refuse the command and set *ret to NULL. */
-uint32_t resource_find(struct cluster *c, const char *name, struct reply *reply,
-                       struct resource_record **ret);
+[[nodiscard]] uint32_t resource_find(struct cluster *c, const char *name, struct reply *reply,
+                                     struct resource_record **ret);
 
 #endif

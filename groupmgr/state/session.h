@@ -35,8 +35,8 @@ enum { SESSIONS_OF_NODES = 2 * NODES_MAX };
 
 struct session *session_find(const struct cluster *c, uint64_t client);
 /* Check that this attempt of an API call has not expired: 0, or RPC_S_CALL_FAILED_DNE. */
-uint32_t session_check_time(const struct cluster *c, const struct command *cmd,
-                            struct reply *reply);
+[[nodiscard]] uint32_t session_check_time(const struct cluster *c, const struct command *cmd,
+                                          struct reply *reply);
 /* Remove the client sessions whose API call can no longer be retried. */
 void sessions_expire(struct cluster *c);
 /* Keep sessions from aging when the cluster's time jumps ahead by `ms`. Call this before the

@@ -12,7 +12,7 @@ struct bearer {
     char text[sizeof "hft_" + 40];
 };
 
-uint32_t api_token_generate(struct bearer *ret);
+[[nodiscard]] uint32_t api_token_generate(struct bearer *ret);
 /* Get the SHA-256 of `text`. Returns false if `text` does not have the form of a token. */
 bool api_token_digest(const char *text, struct key_id *ret);
 

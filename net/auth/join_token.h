@@ -20,7 +20,7 @@ struct token {
     struct address_list members; /* TCP addresses of the cluster's nodes. */
 };
 
-uint32_t join_token_generate(struct token *ret);
+[[nodiscard]] uint32_t join_token_generate(struct token *ret);
 char *token_format(const struct token *t); /* The caller frees the text. */
 /* Return whether `text` looks like a join token, even a damaged one, and not like an address. */
 bool text_looks_like_join_token(const char *text);

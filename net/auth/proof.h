@@ -40,11 +40,12 @@ struct proof_keys {
 };
 
 /* Derive the keys from `secret`. Returns 0, or ERROR_NOT_SUPPORTED if GnuTLS forbids it. */
-uint32_t proof_derive_keys(const void *secret, size_t len, struct proof_keys *ret);
+[[nodiscard]] uint32_t proof_derive_keys(const void *secret, size_t len, struct proof_keys *ret);
 /* Read the bootstrap secret from a file; blocks. Blanks and line breaks at its ends do not count.
  * Returns 0, or a code with *ret_why (to free), which names the file. With 0, *ret_why is NULL, or
  * a warning (to free) that other users may read the file. */
-uint32_t proof_load_bootstrap_secret(const char *path, struct proof_keys *ret, char **ret_why);
+[[nodiscard]] uint32_t proof_load_bootstrap_secret(const char *path, struct proof_keys *ret,
+                                                   char **ret_why);
 bool proof_equal_constant_time(const void *a, const void *b, size_t len);
 
 /* On a member: prove knowledge of the join secret to `client`, and check its untrusted `proof`. */

@@ -29,8 +29,8 @@ struct voucher {
 
 /* Sign the key endorsement `v` with `signer`, and append it to the encoded `chain`, which may be
  * empty. Returns 0 or an error code. */
-uint32_t key_endorsement_append(struct bytes *chain, const struct voucher *v,
-                                const struct tls_key *signer);
+[[nodiscard]] uint32_t key_endorsement_append(struct bytes *chain, const struct voucher *v,
+                                              const struct tls_key *signer);
 
 bool endorsements_have_signer(const struct bytes *chain, const struct key_id *key);
 

@@ -19,15 +19,15 @@ struct tls_peer;
 /* Connect within `timeout_ms`. Returns 0 with a client to close, or an error code, mostly
  * RPC_S_SERVER_UNAVAILABLE (1722). With an error, *ret_why is a text to free that says what was
  * tried; `ret_why` may be NULL. */
-uint32_t client_open(const struct address *address, unsigned timeout_ms, struct client **ret,
-                     char **ret_why);
+[[nodiscard]] uint32_t client_open(const struct address *address, unsigned timeout_ms,
+                                   struct client **ret, char **ret_why);
 /* Connect as client_open() does, and shake hands within the same time, showing `key`
  * (net/tls/tls.h). The caller judges client_get_tls_peer() before it sends anything secret.
  * ERROR_NOT_SUPPORTED: the server closed the connection without a word of TLS, as one without a key
  * does. Anybody on the way can cause that, so it is no reason to trust plain TCP. If `key` is NULL,
  * this is client_open(). */
-uint32_t client_open_tls(const struct address *address, struct tls_key *key, unsigned timeout_ms,
-                         struct client **ret, char **ret_why);
+[[nodiscard]] uint32_t client_open_tls(const struct address *address, struct tls_key *key,
+                                       unsigned timeout_ms, struct client **ret, char **ret_why);
 /* Get what the TLS handshake has proved; NULL for a plain connection. */
 const struct tls_peer *client_get_tls_peer(const struct client *c);
 /* From now on, ask `meter` before more of an answer is read, with the bytes that have come so far.
@@ -45,14 +45,15 @@ void client_close(struct client *c); /* NULL is fine. */
  * if it sent none) is its text. After a time-out or a broken connection (RPC_S_CALL_FAILED, 1726)
  * the client is unusable and only client_close() is allowed. The call may or may not have taken
  * effect, so use the same client id and sequence when you repeat a call that changes something. */
-uint32_t client_call(struct client *c, const char *method, const struct bytes *params,
-                     unsigned timeout_ms, struct arena *a, const struct value **ret_result,
-                     const char **ret_message);
+[[nodiscard]] uint32_t client_call(struct client *c, const char *method, const struct bytes *params,
+                                   unsigned timeout_ms, struct arena *a,
+                                   const struct value **ret_result, const char **ret_message);
 /* Get the reason of the last call, which has failed with `code`. `c` may be NULL. */
 struct reason client_reason(const struct client *c, uint32_t code);
 
 /* Wait at most `timeout_ms` for a notification from the server. Returns ERROR_TIMEOUT if none
  * comes. Used to follow events. */
-uint32_t client_wait_notification(struct client *c, unsigned timeout_ms, struct arena *a,
-                                  const char **ret_method, const struct value **ret_params);
+[[nodiscard]] uint32_t client_wait_notification(struct client *c, unsigned timeout_ms,
+                                                struct arena *a, const char **ret_method,
+                                                const struct value **ret_params);
 #endif

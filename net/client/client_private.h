@@ -18,8 +18,8 @@ int client_poll(int fd, short events, uint64_t deadline_ms);
 
 /* Get a connected, non-blocking socket to `address`. Returns 0 or an error code. With an error,
  * *ret_why (to free) lists the addresses that were tried, and why each one failed. */
-uint32_t client_connect(const struct address *address, uint64_t deadline_ms, int *ret_fd,
-                        char **ret_why);
+[[nodiscard]] uint32_t client_connect(const struct address *address, uint64_t deadline_ms,
+                                      int *ret_fd, char **ret_why);
 
 /* A connected socket, with or without TLS. */
 struct client_stream {
@@ -31,8 +31,9 @@ struct client_stream {
 };
 
 /* Shake hands with `peer`. Returns 0, or an error code with *ret_why (to free). */
-uint32_t client_stream_handshake(struct client_stream *s, struct tls_key *key, const char *peer,
-                                 uint64_t deadline_ms, char **ret_why);
+[[nodiscard]] uint32_t client_stream_handshake(struct client_stream *s, struct tls_key *key,
+                                               const char *peer, uint64_t deadline_ms,
+                                               char **ret_why);
 /* Release what `s` has, but not `s` itself. */
 void client_stream_close(struct client_stream *s);
 

@@ -12,7 +12,8 @@
  * (net/auth/proof.h). Returns 0 with a client to close, whose calls begin with
  * proof_write_response(). Otherwise returns a code with *ret_why (to free), which names the
  * address. */
-uint32_t enroll_connect(const struct address *address, struct tls_key *key,
-                        const struct credential *credential, struct client **ret, char **ret_why);
+[[nodiscard]] uint32_t enroll_connect(const struct address *address, struct tls_key *key,
+                                      const struct credential *credential, struct client **ret,
+                                      char **ret_why);
 
 #endif

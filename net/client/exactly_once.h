@@ -28,8 +28,9 @@ struct once {
 /* Ask the node that `c` is connected to for a new deadline. If an attempt may have been applied,
  * keep the old deadline instead. Call this before each attempt. Returns 0, or why the node gave no
  * answer, with the node's message in `a`, as client_call() does. */
-uint32_t exactly_once_get_deadline(struct once *o, struct client *c, unsigned timeout_ms,
-                                   struct arena *a, const char **ret_message);
+[[nodiscard]] uint32_t exactly_once_get_deadline(struct once *o, struct client *c,
+                                                 unsigned timeout_ms, struct arena *a,
+                                                 const char **ret_message);
 
 /* Use this in place of exactly_once_get_deadline() for a call that goes without a deadline. */
 void exactly_once_skip_deadline(struct once *o);
@@ -43,7 +44,7 @@ bool exactly_once_retry_expired(const struct once *o, uint32_t code);
 
 /* Get the code to return for a call that ends without an answer: `code` if it was not applied, or
  * ERROR_TIMEOUT if it may have been. */
-uint32_t exactly_once_get_final_error(const struct once *o, uint32_t code);
+[[nodiscard]] uint32_t exactly_once_get_final_error(const struct once *o, uint32_t code);
 
 /* Returns whether a node refuses a call with `code` only because of its present state: it starts or
  * stops, or has no quorum. */

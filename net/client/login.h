@@ -31,8 +31,9 @@ struct login_choice {
  * store that login in `choice`. Returns ERROR_ACCESS_DENIED if a login lists the address but an
  * untrusted server answers. Once `choice` is set, every address must belong to that login's
  * cluster, so trying another node never falls back to plain TCP or reaches another cluster. */
-uint32_t login_connect_to_address(struct login_choice *choice, const struct address *address,
-                                  unsigned timeout_ms, struct client **ret, char **ret_why);
+[[nodiscard]] uint32_t login_connect_to_address(struct login_choice *choice,
+                                                const struct address *address, unsigned timeout_ms,
+                                                struct client **ret, char **ret_why);
 
 /* Get NAME if `where` is `login:NAME`, and not a host of that name with its port; else NULL. */
 const char *login_parse_name(const char *where);
@@ -40,8 +41,8 @@ const char *login_parse_name(const char *where);
  * NULL chooses the user's only login. Returns 0, or a code with *ret_why (to free):
  * ERROR_FILE_NOT_FOUND if there is no such login, ERROR_INVALID_PARAMETER if there are several,
  * ERROR_ACCESS_DENIED if the user has none but may not read the machine's. */
-uint32_t login_choose(const char *name, struct login_choice *ret_choice,
-                      struct address_list *ret_addresses, char **ret_why);
+[[nodiscard]] uint32_t login_choose(const char *name, struct login_choice *ret_choice,
+                                    struct address_list *ret_addresses, char **ret_why);
 /* Return whether a client that names no cluster should use the user's saved login. It should if
  * this machine is not a node: it has neither the default `socket` nor a node's configuration. */
 bool client_should_default_to_login(const char *socket);
@@ -50,7 +51,8 @@ bool client_should_default_to_login(const char *socket);
  * a login of the same user to the same cluster. `answer` is the identity.get reply of an
  * authenticated node, which has the TLS key `shown` and was reached at `address`. Returns 0 or an
  * error code. *ret_text (to free) is the login's directory, or the error message. */
-uint32_t login_save(const char *dir_path, const struct tls_key *key, const struct address *address,
-                    const struct key_id *shown, const struct value *answer, char **ret_text);
+[[nodiscard]] uint32_t login_save(const char *dir_path, const struct tls_key *key,
+                                  const struct address *address, const struct key_id *shown,
+                                  const struct value *answer, char **ret_text);
 
 #endif

@@ -36,7 +36,8 @@ struct udp_config {
 };
 
 /* Listen for UDP packets that begin with the big-endian `cookie`. Returns 0 or an error code. */
-uint32_t udp_listen(const struct udp_config *config, uint64_t cookie, struct udp **ret);
+[[nodiscard]] uint32_t udp_listen(const struct udp_config *config, uint64_t cookie,
+                                  struct udp **ret);
 /* Answer a packet that a listener has received, from the address to which it was sent. */
 void udp_answer(const struct udp_arrival *arrival, const void *bytes, size_t len);
 

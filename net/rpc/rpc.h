@@ -73,10 +73,11 @@ struct rpc_handlers {
  * listens on all addresses of that name that belong to this machine.
  *
  * Returns 0 or an error code (ERROR_ADDRESS_IN_USE: another process listens there). */
-uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t mode,
-                         const struct rpc_limits *limits, const struct rpc_handlers *handlers,
-                         void (*accepted)(struct rpc_conn *c, void *data), void *data,
-                         struct rpc_server **ret);
+[[nodiscard]] uint32_t rpc_server_open(uv_loop_t *loop, const struct address *address, mode_t mode,
+                                       const struct rpc_limits *limits,
+                                       const struct rpc_handlers *handlers,
+                                       void (*accepted)(struct rpc_conn *c, void *data), void *data,
+                                       struct rpc_server **ret);
 uint16_t rpc_server_port(const struct rpc_server *s);
 /* Let new TCP connections speak TLS (net/tls/tls.h), and show them `key`; the server holds it. The
  * first byte of a connection tells whether it is TLS or plain. So `accepted` cannot know that yet:

@@ -252,10 +252,11 @@ struct rpc_listening {
 
 /* Open non-blocking listening sockets on all addresses that `address` means; `l` is
  * written only on success. */
-uint32_t rpc_listen(const struct address *address, mode_t mode, struct rpc_listening *l);
+[[nodiscard]] uint32_t rpc_listen(const struct address *address, mode_t mode,
+                                  struct rpc_listening *l);
 /* Remove the Unix socket's file if it is still ours. The caller closes the sockets. */
 void rpc_listening_release(struct rpc_listening *l);
 
-uint32_t rpc_error_from_uv(int rc);
+[[nodiscard]] uint32_t rpc_error_from_uv(int rc);
 
 #endif

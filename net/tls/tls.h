@@ -20,7 +20,7 @@ struct tls_key;
 
 /* Make a P-256 key with a self-signed certificate that never expires. `name` and `cluster` are
  * written into the certificate for people only. Returns 0 or a code. */
-uint32_t tls_key_make(const char *name, const char *cluster, struct tls_key **ret);
+[[nodiscard]] uint32_t tls_key_make(const char *name, const char *cluster, struct tls_key **ret);
 
 struct tls_files {
     const char *key, *certificate; /* Paths of the PEM files. */
@@ -29,16 +29,19 @@ struct tls_files {
 
 /* Load a TLS key and its certificates; blocks. Returns 0, or a code with *ret_why (to free), which
  * names the file. ERROR_FILE_NOT_FOUND: there is no file `key`. */
-uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret, char **ret_why);
+[[nodiscard]] uint32_t tls_key_load(const struct tls_files *files, struct tls_key **ret,
+                                    char **ret_why);
 /* Write the key (mode 0600) and its certificate, each whole and durably; blocks. The key is written
  * last, so a crash leaves both or no key. Returns 0, or a code with *ret_why (to free). */
-uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files, char **ret_why);
+[[nodiscard]] uint32_t tls_key_save(const struct tls_key *k, const struct tls_files *files,
+                                    char **ret_why);
 struct tls_key *tls_key_ref(struct tls_key *k); /* Returns `k`. */
 void tls_key_unref(struct tls_key *k);          /* NULL is fine. */
 const struct key_id *tls_key_id(const struct tls_key *k);
 
 /* Append to `signature` the public key and its signature of `data`. Returns 0 or a code. */
-uint32_t tls_sign(const struct tls_key *k, const void *data, size_t len, struct bytes *signature);
+[[nodiscard]] uint32_t tls_sign(const struct tls_key *k, const void *data, size_t len,
+                                struct bytes *signature);
 /* Return whether the untrusted `signature` is what tls_sign() made for `data`. If so, *ret_signer
  * is the key that signed. */
 bool tls_verify(const void *data, size_t len, const void *signature, size_t signature_len,

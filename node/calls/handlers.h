@@ -36,7 +36,8 @@ void reply_forwarded(uint32_t code, const char *message, const struct value *res
 
 /* access.c: read the parameter `groups` of a grant or invitation into `ret`, if it is given. */
 struct building;
-uint32_t build_operated_groups(struct building *b, bool grants_operate, struct name_list *ret);
+[[nodiscard]] uint32_t build_operated_groups(struct building *b, bool grants_operate,
+                                             struct name_list *ret);
 /* access.c: write the names of the groups in `list` under `key`, unless there are none. */
 void api_write_operated_groups(const struct cluster *c, const char *key,
                                const struct operated_groups *list, struct sink *s);

@@ -184,7 +184,7 @@ static void search_own_node(struct call_search *k)
 
     k->has_asked_self = true;
     inquiry_ref(&k->inquiry);
-    msgpack_read(k->params.data, k->params.len, &a, &params);
+    (void)msgpack_read(k->params.data, k->params.len, &a, &params);
     if (!probes_find_unmanaged(k->call->request.api->config.probes, value_get(params, "resources"),
                                on_local_search_done, k))
         inquiry_unref(&k->inquiry);

@@ -25,6 +25,7 @@ bool unmanaged_search_before_call(const struct request *r, const struct command 
                                   unmanaged_searched done);
 /* Refuse b->cmd because of `findings`, or return 0. An online that names no node is sent to the
  * node where the service runs, so that its driver takes it over. */
-uint32_t unmanaged_check_command(struct building *b, const struct check_results *findings);
+[[nodiscard]] uint32_t unmanaged_check_command(struct building *b,
+                                               const struct check_results *findings);
 
 #endif

@@ -259,7 +259,7 @@ void data_dir_condemn(const struct data_dir *d, const char *why)
         int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
         if (fd >= 0)
             close(fd);
-        small_file_sync(d->dir);
+        (void)small_file_sync(d->dir);
     }
     free(path);
     free(text);

@@ -27,19 +27,19 @@ struct data_dir;
 
 /* Make what is missing, take the lock, read the identity. Returns 0, or a code with *ret_why (to
  * free), which says what is wrong. A refused directory keeps no `pid` of a former daemon. */
-uint32_t data_dir_open(const char *data_dir, struct data_dir **ret, char **ret_why);
+[[nodiscard]] uint32_t data_dir_open(const char *data_dir, struct data_dir **ret, char **ret_why);
 void data_dir_close(struct data_dir *d); /* Removes `pid`. NULL is fine. */
 
 /* Make the file `lock` again after it has vanished, and lock it. Returns 0 or a code. Any thread.
  */
-uint32_t data_dir_lock_again(struct data_dir *d);
+[[nodiscard]] uint32_t data_dir_lock_again(struct data_dir *d);
 
 const char *data_dir_disk(const struct data_dir *d);
 const char *data_dir_raft_dir(const struct data_dir *d);
 
 uint32_t data_dir_epoch(const struct data_dir *d);
 /* Store `epoch`, which must not be below the stored one. Returns 0 once it is durable. */
-uint32_t data_dir_set_epoch(struct data_dir *d, uint32_t epoch);
+[[nodiscard]] uint32_t data_dir_set_epoch(struct data_dir *d, uint32_t epoch);
 
 /* Mark this directory as unusable because of `why`: data_dir_open() refuses it from now on. */
 void data_dir_condemn(const struct data_dir *d, const char *why);

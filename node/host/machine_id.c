@@ -32,7 +32,7 @@ static bool read_line(const char *root, const char *path, char ret[TEXT_BYTES])
 {
     char *whole = xasprintf("%s%s", root, path);
 
-    file_read_line(whole, ret, TEXT_BYTES);
+    (void)file_read_line(whole, ret, TEXT_BYTES);
     free(whole);
     return ret[0] != '\0';
 }

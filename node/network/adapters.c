@@ -292,7 +292,7 @@ struct adapters *adapters_open(uv_loop_t *loop, const char *own_address,
         .settle_ms = SETTLE_MS,
         .scanned = scanned,
         .data = data};
-    address_parse(own_address, 0, &a->host); /* The configuration has checked it. */
+    (void)address_parse(own_address, 0, &a->host); /* The configuration has checked it. */
     if (a->fd >= 0 && uv_poll_init(loop, &a->poll, a->fd) != 0) {
         close(a->fd);
         a->fd = -1;

@@ -51,7 +51,7 @@ bool initial_member_key_is_awaited(const struct bootstrap_keys *f, uint32_t id,
                                    const char **ret_refusal);
 /* Register the key of a caller that has proved the cluster secret, and claims to be initial member
  * `id`. Returns 0, or a code with *ret_fault, which is borrowed until the next call. */
-uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id, const struct tls_peer *peer,
-                               const char **ret_fault);
+[[nodiscard]] uint32_t bootstrap_keys_accept(struct bootstrap_keys *f, uint32_t id,
+                                             const struct tls_peer *peer, const char **ret_fault);
 
 #endif

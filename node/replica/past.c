@@ -55,7 +55,7 @@ static bool on_snapshot(uint64_t, const uint8_t *state, size_t len, void *data)
     struct cluster *c = NULL;
 
     if (msgpack_read(state, len, &arena, &v) == 0)
-        cluster_read(v, &c);
+        (void)cluster_read(v, &c);
     arena_release(&arena);
     if (c == NULL)
         return false; /* Another version wrote this snapshot, and all older ones. */

@@ -26,8 +26,9 @@ struct past_moment {
  * come yet; ERROR_RETRY; or a code as history_read(). The caller frees *ret_why for all codes but
  * 0. If `ret_story_log` is not NULL, it gets the stories since the snapshot that the state was made
  * from; the caller frees them, too. */
-uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit, struct cluster **ret,
-                   struct story_log **ret_story_log, char **ret_why);
+[[nodiscard]] uint32_t past_read(const char *dir, struct past_moment at, uint64_t limit,
+                                 struct cluster **ret, struct story_log **ret_story_log,
+                                 char **ret_why);
 /* Advance the time of `past` toward `at`, if the log has rested for `ms` after it, from `from_ms`
  * on. past_read() does this for the rests that have ended. */
 void past_pass_rest(struct cluster *past, struct past_moment at, uint64_t from_ms, uint64_t ms);

@@ -115,7 +115,7 @@ const char *replica_split(const struct replica *r);
 /* replica_snapshot() writes the state as bytes. replica_restore() replaces the state by such bytes,
  * and returns 0 or a code. */
 void replica_snapshot(const struct replica *r, struct bytes *out);
-uint32_t replica_restore(struct replica *r, const uint8_t *state, size_t len);
+[[nodiscard]] uint32_t replica_restore(struct replica *r, const uint8_t *state, size_t len);
 /* Read a new snapshot as replica_restore() would, on any thread, and return whether that succeeds.
  * *ret_fault says why not, or else which policy the state violates (groupmgr/check.h), or is "". */
 bool replica_read_back(const uint8_t *state, size_t len, struct state_fault *ret_fault);
@@ -123,7 +123,7 @@ bool replica_read_back(const uint8_t *state, size_t len, struct state_fault *ret
 void replica_report_policy_fault(struct cluster *c, const char *fault);
 /* First half of replica_restore(), on any thread: read the bytes as a state and make its digests.
  * For a large state this takes seconds. Logs what is wrong with the state. Returns 0 or a code. */
-uint32_t replica_read(const uint8_t *state, size_t len, struct cluster **ret);
+[[nodiscard]] uint32_t replica_read(const uint8_t *state, size_t len, struct cluster **ret);
 /* Second half of replica_restore(): take `c` over. Returns the former state, which the caller frees
  * on any thread. */
 struct cluster *replica_replace(struct replica *r, struct cluster *c);

@@ -277,7 +277,7 @@ bool process_file_has(pid_t pid, const char *name, const char *text)
     char path[64];
 
     snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
-    file_load(path, 0, SIZE_MAX, &all);
+    (void)file_load(path, 0, SIZE_MAX, &all);
     return all.len > 0 && memmem(all.data, all.len, text, strlen(text)) != NULL;
 }
 

@@ -199,8 +199,8 @@ struct guardian_events {
 
 /* Make this process a subreaper and reap all its children: it must have no children but guardians.
  * `lock_fd` (-1: none) and `deadline` (NULL: none) are borrowed. Returns 0 or an error code. */
-uint32_t guardians_open(uv_loop_t *loop, int lock_fd, const struct lease_end *deadline,
-                        struct guardians **ret);
+[[nodiscard]] uint32_t guardians_open(uv_loop_t *loop, int lock_fd,
+                                      const struct lease_end *deadline, struct guardians **ret);
 /* Run all services that are started from now on in a PID namespace, unless their plan says
  * otherwise. Call it before the first start. Returns false if this machine allows no PID namespace,
  * with cause and remedy in `why`. `dir`, the monitor's directory, is borrowed. */

@@ -30,7 +30,7 @@ static void read_environment(const char *pid, struct bytes *ret)
     bytes_clear(ret);
     bytes_append(ret, "", 1);
     snprintf(path, sizeof path, "/proc/%.20s/environ", pid);
-    file_load(path, 0, SIZE_MAX, ret);
+    (void)file_load(path, 0, SIZE_MAX, ret);
 }
 
 /* Return whether `dir` is the same directory for process `pid` as for this one. In a container the

@@ -133,7 +133,7 @@ static unsigned read_pid_max(void)
 {
     uint64_t count = 0;
 
-    file_read_number("/proc/sys/kernel/pid_max", &count);
+    (void)file_read_number("/proc/sys/kernel/pid_max", &count);
     return count > UINT64_C(2) * RESERVED_PIDS ? (unsigned)count : PID_MAX_DEFAULT;
 }
 

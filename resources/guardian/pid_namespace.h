@@ -35,8 +35,8 @@ struct pid_namespace;
 /* Make the namespace. Returns 0, or an error code with cause and remedy in `why`. PID 1 becomes a
  * child of the caller and holds `lock_fd` (-1: none) open. `dir` is borrowed: the marker file of
  * base/os/init_marker.h goes there. */
-uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace **ret, char *why,
-                            size_t size);
+[[nodiscard]] uint32_t pid_namespace_open(const char *dir, int lock_fd, struct pid_namespace **ret,
+                                          char *why, size_t size);
 /* Kill all processes left in the namespace, and free `ns`. NULL is fine. */
 void pid_namespace_close(struct pid_namespace *ns);
 

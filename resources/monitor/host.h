@@ -25,8 +25,8 @@ struct host_config {
 
 /* Listen on DIR/monitor.sock. Kills what an earlier monitor of this directory may
  * have left behind in cgroups. Returns 0 or an error code with a message. */
-uint32_t host_open(uv_loop_t *loop, const struct host_config *config, struct host **ret,
-                   char *message, size_t size);
+[[nodiscard]] uint32_t host_open(uv_loop_t *loop, const struct host_config *config,
+                                 struct host **ret, char *message, size_t size);
 /* Serve until the daemon's order or SIGTERM shuts the monitor down and every resource has stopped.
  * Frees `h` and leaves nothing on the loop. */
 void host_run(struct host *h);

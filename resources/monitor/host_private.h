@@ -50,8 +50,8 @@ struct host {
 /* Callback may_start() of struct unit_env. */
 bool host_may_start(const struct life *life, struct unit_refusal *ret, void *data);
 /* Callback hold_watchdog() of struct unit_env. */
-uint32_t host_hold_watchdog(uint32_t budget_ms, uint32_t *ret_flags, char *message, size_t size,
-                            void *data);
+[[nodiscard]] uint32_t host_hold_watchdog(uint32_t budget_ms, uint32_t *ret_flags, char *message,
+                                          size_t size, void *data);
 /* Try the watchdog, on the daemon's order. Answers `r`. */
 void host_try_watchdog(struct host *h, struct rpc_request *r);
 /* Pass the daemon's control on to its resource. Answers `r`, now or later. */

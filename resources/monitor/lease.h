@@ -45,8 +45,8 @@ enum {
 
 /* `expired` is called once when the lease expires. `late` is called at the time set with
  * lease_remind(). */
-uint32_t lease_open(uv_loop_t *loop, void (*expired)(void *data), void (*late)(void *data),
-                    void *data, struct lease **ret);
+[[nodiscard]] uint32_t lease_open(uv_loop_t *loop, void (*expired)(void *data),
+                                  void (*late)(void *data), void *data, struct lease **ret);
 void lease_close(struct lease *l); /* Freed once the loop has run. */
 
 /* Let `incarnation` hold the lease until `deadline_ms`; 0: the lease is not enforced. The renewal

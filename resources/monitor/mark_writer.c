@@ -37,7 +37,7 @@ static void keep_marker_set(const char *dir, int link)
     enum { CHECK_MS = 500 };
 
     while (poll(&(struct pollfd){.fd = link, .events = POLLIN}, 1, CHECK_MS) == 0)
-        reset_mark_set(dir);
+        (void)reset_mark_set(dir);
 }
 
 static _Noreturn void serve_requests(const char *dir, int link)
@@ -47,7 +47,7 @@ static _Noreturn void serve_requests(const char *dir, int link)
     while (recv(link, &set, sizeof set, 0) == sizeof set) {
         uint32_t code = set_or_clear_marker(dir, set);
         if (send(link, &code, sizeof code, MSG_NOSIGNAL) < 0 && set)
-            reset_mark_clear(dir);
+            (void)reset_mark_clear(dir);
         else if (set && code == 0)
             keep_marker_set(dir, link);
     }

@@ -30,7 +30,7 @@ struct mark_writer *mark_writer_open(const char *dir, int lock_fd);
 /* Have the marker file set or cleared. Returns 0 once that is done. ERROR_IO_PENDING: the disk has
  * not answered within MARK_WRITER_WAIT_MS; the request stays, and the caller may ask again. As long
  * as the disk does not answer, later calls return this at once. Any other code says what failed. */
-uint32_t mark_writer_set_or_clear(struct mark_writer *w, bool set);
+[[nodiscard]] uint32_t mark_writer_set_or_clear(struct mark_writer *w, bool set);
 const char *mark_writer_dir(const struct mark_writer *w);
 /* Free the marker file writer without waiting for pending requests. `w` may be NULL. */
 void mark_writer_close(struct mark_writer *w);

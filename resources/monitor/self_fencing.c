@@ -28,7 +28,7 @@ static void on_overdue(void *data)
     log_error("fence",
               "the lease expired and a resource cannot be stopped: this node is fencing itself");
     uv_timer_stop(&v->feed); /* A watchdog that is held resets the node if it is not fed. */
-    watchdog_arm(&v->watchdog);
+    (void)watchdog_arm(&v->watchdog);
 }
 
 /* Let the loop read what has arrived before the node fences itself. If the monitor has stood still,
@@ -186,7 +186,7 @@ static uint32_t hold(struct self_fencing *v, unsigned seconds, uint32_t budget_m
         return rc;
     if (seconds > most_s(v, budget_ms)) { /* Opening the device took too long. */
         if (!guarded)
-            watchdog_disarm(&v->watchdog);
+            (void)watchdog_disarm(&v->watchdog);
         return refuse(v, seconds, budget_ms, message, size);
     }
     v->facts.budget_ms = budget_ms;
@@ -402,7 +402,7 @@ void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts
         return;
     if (v->watchdog.held) {
         uv_timer_stop(&v->feed);
-        watchdog_disarm(&v->watchdog);
+        (void)watchdog_disarm(&v->watchdog);
     }
     unmark(v); /* If the watchdog is still armed, it is armed for a resource whose guardian holds
                 * the monitor's lock. */
@@ -426,6 +426,6 @@ void self_fencing_close(struct self_fencing *v)
     uv_close((uv_handle_t *)&v->overdue.handle, NULL);
     uv_close((uv_handle_t *)&v->feed, NULL);
     uv_close((uv_handle_t *)&v->trial.handle, NULL);
-    watchdog_disarm(&v->watchdog);
+    (void)watchdog_disarm(&v->watchdog);
     unmark(v);
 }

@@ -93,18 +93,19 @@ void self_fencing_init(struct self_fencing *v, uv_loop_t *loop, const struct wat
 /* Hold and feed the watchdog for a resource that is about to start and needs it. Returns 0 on
  * success. Returns ERROR_RETRY if the resource must wait until the lease is renewed or the disk
  * answers. Any other error code comes with the reason in `message`. */
-uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *message, size_t size);
+[[nodiscard]] uint32_t self_fencing_admit(struct self_fencing *v, uint32_t budget_ms, char *message,
+                                          size_t size);
 /* Like self_fencing_admit(), for the guard of a disk: take the first watchdog that is fit for that
  * and fast enough. *ret_flags gets its DISK_FLAG_* bits. Returns ERROR_NOT_FOUND only if loading
  * softdog would help. */
-uint32_t self_fencing_admit_disk(struct self_fencing *v, uint32_t budget_ms, uint32_t *ret_flags,
-                                 char *message, size_t size);
+[[nodiscard]] uint32_t self_fencing_admit_disk(struct self_fencing *v, uint32_t budget_ms,
+                                               uint32_t *ret_flags, char *message, size_t size);
 /* Test whether the watchdog resets the node: feed it once more and then stop feeding it. According
  * to the driver, the reset is due within *ret_timeout_s. If the node has not been reset
  * *ret_lasts_ms after that feed, the test is over, and everything goes on as before. Start no
  * resource during the test. Returns 0, or an error code with the reason in `message`. */
-uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s, uint32_t *ret_lasts_ms,
-                          char *message, size_t size);
+[[nodiscard]] uint32_t self_fencing_try(struct self_fencing *v, unsigned *ret_timeout_s,
+                                        uint32_t *ret_lasts_ms, char *message, size_t size);
 bool self_fencing_is_trying(const struct self_fencing *v);
 /* Act on the facts. Call this after each change of them. */
 void self_fencing_update(struct self_fencing *v, const struct self_fencing_facts *facts);

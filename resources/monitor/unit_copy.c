@@ -51,7 +51,7 @@ static uint32_t find_demote_option(const struct unit *copy, const struct bytes *
 
     if (list->len > 0 &&
         type_find_instruction(copy->life->context.type, list->data, list->len, &found) == 0)
-        proplist_value_dword(&found.value, &number);
+        (void)proplist_value_dword(&found.value, &number);
     return number;
 }
 

@@ -144,7 +144,7 @@ bool unit_refuse_stop_if_forbidden(struct unit *u, const struct monitor_stop *st
 
 /* Callbacks guard() and hold_watchdog() of struct handler_events. */
 void unit_on_disk_protection(const struct disk_report *report, void *data);
-uint32_t unit_on_watchdog_request(char *message, size_t size, void *data);
+[[nodiscard]] uint32_t unit_on_watchdog_request(char *message, size_t size, void *data);
 
 void unit_on_suspension_event(enum suspension_news news, const char *text, void *data);
 /* Answer the order `life` with the present run, if that continues and is what the order asks for.

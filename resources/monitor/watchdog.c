@@ -290,7 +290,7 @@ uint32_t watchdog_hold(struct watchdog *w, unsigned *seconds, unsigned most_s, u
     if (errnum != TOO_LATE)
         snprintf(message, size, "the watchdog %s %s: %s", w->device, doing, strerror(errnum));
     if (fresh)
-        watchdog_disarm(w);
+        (void)watchdog_disarm(w);
     else if (w->held)
         device_restore(w, latest_ms);
     return code_of(errnum);

@@ -49,7 +49,7 @@ void watchdog_init(struct watchdog *w, enum self_fence how, const char *device, 
 /* Reset this node: at once, or when the watchdog's time is over, unless it is disarmed before.
  * Calling it again changes nothing. A watchdog that was held is fed no more, and gets the shortest
  * timeout only if that brings the reset forward. Returns 0, or why the node cannot be reset. */
-uint32_t watchdog_arm(struct watchdog *w);
+[[nodiscard]] uint32_t watchdog_arm(struct watchdog *w);
 bool watchdog_is_armed(const struct watchdog *w);
 /* Get why the open watchdog cannot guard a disk; NULL if it can. */
 const char *watchdog_flaw(const struct watchdog *w);
@@ -62,13 +62,13 @@ const char *watchdog_flaw(const struct watchdog *w);
  * armed, it is held from now on. Returns ERROR_INVALID_STATE if the timeout would be more than
  * `most_s`, or the reset might come after `latest_ms`. Any other error code comes with a message.
  * After an error the watchdog is unchanged. */
-uint32_t watchdog_hold(struct watchdog *w, unsigned *seconds, unsigned most_s, uint64_t latest_ms,
-                       char *message, size_t size);
+[[nodiscard]] uint32_t watchdog_hold(struct watchdog *w, unsigned *seconds, unsigned most_s,
+                                     uint64_t latest_ms, char *message, size_t size);
 /* Feed a watchdog that is held. ERROR_INVALID_STATE: the reset might then come after `latest_ms`,
  * so the device was not touched. */
-uint32_t watchdog_feed(struct watchdog *w, uint64_t latest_ms);
+[[nodiscard]] uint32_t watchdog_feed(struct watchdog *w, uint64_t latest_ms);
 /* Disarm the watchdog, since all has stopped. Returns 0, also if it was not armed; on an error the
  * watchdog may still fire. */
-uint32_t watchdog_disarm(struct watchdog *w);
+[[nodiscard]] uint32_t watchdog_disarm(struct watchdog *w);
 
 #endif

@@ -65,7 +65,7 @@ void self_protect_from_oom(void)
     char before[sizeof oom_score_before] = "", text[16];
     int now = OOM_SCORE_PROTECTED;
 
-    file_read_prefix(oom_score_path, before, sizeof before);
+    (void)file_read_prefix(oom_score_path, before, sizeof before);
     snprintf(text, sizeof text, "%d", OOM_SCORE_PROTECTED);
     if (sscanf(before, "%d", &now) == 1 && now > OOM_SCORE_PROTECTED &&
         file_write_setting(oom_score_path, text))
@@ -75,12 +75,12 @@ void self_protect_from_oom(void)
 void self_restore_oom_score(void)
 {
     if (oom_score_before[0] != '\0')
-        file_write_setting(oom_score_path, oom_score_before);
+        (void)file_write_setting(oom_score_path, oom_score_before);
 }
 
 void self_offer_to_oom_killer(void)
 {
-    file_write_setting(oom_score_path, "1000");
+    (void)file_write_setting(oom_score_path, "1000");
 }
 
 void self_raise_file_limit(void)

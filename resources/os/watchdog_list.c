@@ -50,7 +50,7 @@ static const char *read_attribute(struct sysfs *s, const char *name)
     char path[PATH_MAX];
 
     snprintf(path, sizeof path, "%s/sys/class/watchdog/watchdog%u/%s", s->root, s->number, name);
-    file_read_line(path, s->value, sizeof s->value);
+    (void)file_read_line(path, s->value, sizeof s->value);
     return s->value;
 }
 

@@ -161,16 +161,16 @@ const struct type_property *type_find_property(const struct type *t, const char 
  *
  * Returns 0 or ERROR_INVALID_PARAMETER; then `message` (of `size` bytes, never NULL) names the
  * property and what is wrong with it. */
-uint32_t type_check_property(const struct type *t, const char *name, const struct value *value,
-                             char *message, size_t size);
+[[nodiscard]] uint32_t type_check_property(const struct type *t, const char *name,
+                                           const struct value *value, char *message, size_t size);
 /* Like type_check_property(), for every pair of the map `properties` (NULL or nil: none). The
  * common properties of resources are not known here: the caller leaves them out. */
-uint32_t type_check_properties(const struct type *t, const struct value *properties, char *message,
-                               size_t size);
+[[nodiscard]] uint32_t type_check_properties(const struct type *t, const struct value *properties,
+                                             char *message, size_t size);
 /* Check that the properties needed to come online are set. Returns
  * ERROR_CLUSTER_RESOURCE_CONFIGURATION_ERROR with a message if one is missing or empty. */
-uint32_t type_check_required(const struct type *t, const struct value *properties, char *message,
-                             size_t size);
+[[nodiscard]] uint32_t type_check_required(const struct type *t, const struct value *properties,
+                                           char *message, size_t size);
 
 /* Get the first fault that `fault` of a property finds in the map `properties`, as a sentence in
  * `a` that quotes no secret; NULL if there is none. A member is checked as its family. */
@@ -198,8 +198,8 @@ bool type_is_told_to_kill(const struct type *t, const uint8_t *list, size_t len)
 /* Check whether a resource of this type can go offline with these instructions, a 16-bit property
  * list. Only the instruction named after the type is checked. Returns 0, or ERROR_INVALID_DATA with
  * a message. */
-uint32_t type_check_instructions(const struct type *t, const uint8_t *list, size_t len,
-                                 char *message, size_t size);
+[[nodiscard]] uint32_t type_check_instructions(const struct type *t, const uint8_t *list,
+                                               size_t len, char *message, size_t size);
 
 /* type_get_...() read a property from a checked map. If it is missing, nil or not of its kind, they
  * return its default. `name` must be a property of `t` of that kind. Texts are in `a`, or borrowed

@@ -16,7 +16,7 @@ static void try_command(const uint8_t *data, size_t size)
     struct command cmd;
 
     if (msgpack_read(data, size, &a, &tree) == 0)
-        command_read(tree, &a, &cmd);
+        (void)command_read(tree, &a, &cmd);
     arena_release(&a);
 }
 

@@ -147,7 +147,7 @@ static void send_to_client(const uint8_t *data, size_t size)
     fd = accept(listener, NULL, NULL);
     MUST(send(fd, data, size, 0) == (ssize_t)size && shutdown(fd, SHUT_WR) == 0);
     if (client_call(client, "asks", &(struct bytes)BYTES_INIT, WAIT_MS, &a, &result, &text) == 0)
-        client_wait_notification(client, WAIT_MS, &a, &text, &result);
+        (void)client_wait_notification(client, WAIT_MS, &a, &text, &result);
     client_close(client);
     close(fd);
     close(listener);

@@ -33,7 +33,7 @@ static void read_peers(const char *dir)
 
     MUST(count <= NODES_MAX);
     for (unsigned i = 0; i < count; i++)
-        address_parse(peers[i].address, 1, &address);
+        (void)address_parse(peers[i].address, 1, &address);
 }
 
 static void read_folder(const char *dir)
@@ -132,9 +132,9 @@ static void read_log(const char *dir)
     struct log_source source = {.folder = dir, .service = "r", .id = 1};
     uint64_t end;
 
-    log_read_last_lines(&source, 2, &tail, &end);
+    (void)log_read_last_lines(&source, 2, &tail, &end);
     log_text_clean(&tail);
-    log_read_lines_after(&source, 1, &more, &end);
+    (void)log_read_lines_after(&source, 1, &more, &end);
     log_index_release(&source.index);
     log_index_release(&source.rotated_index);
     bytes_release(&tail);

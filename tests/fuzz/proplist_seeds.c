@@ -101,7 +101,7 @@ static void seed_expanded(enum proplist_width width)
 
     proplist_builder_init(&b, PROPLIST_UTF16);
     proplist_add_values(&b, "Path", utf16, 2);
-    proplist_convert(b.bytes.data, b.bytes.len, PROPLIST_UTF16, width, &out);
+    (void)proplist_convert(b.bytes.data, b.bytes.len, PROPLIST_UTF16, width, &out);
     seed_write("expanded", width, out.data, out.len);
     bytes_release(&out);
     proplist_builder_release(&b);

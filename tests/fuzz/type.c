@@ -28,11 +28,11 @@ static void use(const struct type *t, struct arena *a)
     static const struct value seven = {.type = VALUE_UINT, .uint = 7};
     char message[256];
 
-    type_check_required(t, NULL, message, sizeof message);
+    (void)type_check_required(t, NULL, message, sizeof message);
     measure_describe_syntax(a, &t->instruction);
     for (const struct type_property *p = t->properties; p < t->properties + t->property_count;
          p++) {
-        type_check_property(t, p->name, &seven, message, sizeof message);
+        (void)type_check_property(t, p->name, &seven, message, sizeof message);
         if (p->kind == TYPE_DWORD)
             measure_format_value(a, &p->measure, type_get_dword(t, NULL, p->name));
         else if (p->kind == TYPE_SZ)

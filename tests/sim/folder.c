@@ -128,7 +128,7 @@ struct background_file *background_file_open(const char *dir, const char *name, 
 
 void background_file_write(struct background_file *f, const char *text)
 {
-    small_file_write("", (const char *)f, text);
+    (void)small_file_write("", (const char *)f, text);
 }
 
 void background_file_close(struct background_file *f)

@@ -108,7 +108,7 @@ static void invite(void *arg)
     last->count++;
     memcpy(token.secret + 1, &last->count, sizeof last->count);
     token.members.items[0] = d->config->listen;
-    proof_derive_keys(token.secret, sizeof token.secret, &keys);
+    (void)proof_derive_keys(token.secret, sizeof token.secret, &keys);
     memcpy(cmd.invite.id.bytes, keys.id, sizeof keys.id);
     memcpy(cmd.invite.secrets.guest_digest, keys.guest_digest, sizeof keys.guest_digest);
     memcpy(cmd.invite.secrets.member_key, keys.member_key, sizeof keys.member_key);

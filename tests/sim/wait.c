@@ -169,7 +169,7 @@ uint32_t client_open_tls(const struct address *address, struct tls_key *key, uns
         *ret_why = xstrdup(error_text(w->code));
         return w->code;
     }
-    client_open(address, timeout_ms, ret, ret_why);
+    (void)client_open(address, timeout_ms, ret, ret_why);
     (*ret)->conn = w->conn;
     return 0;
 }

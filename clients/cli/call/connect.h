@@ -13,8 +13,8 @@ int connect_choose_addresses(struct cli *cli);
 /* Connect to the first node that can be reached, beginning with the one asked last. Skips the nodes
  * whose bits are set in `besides`. If several nodes are known, each gets only a short time in a
  * first round, so that a node that is gone costs little. */
-uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides, struct arena *a,
-                         const char **ret_why);
+[[nodiscard]] uint32_t connect_to_node(struct cli *cli, unsigned timeout_ms, unsigned besides,
+                                       struct arena *a, const char **ret_why);
 void cli_disconnect(struct cli *cli);
 /* Restart connection attempts at the first of cli->addresses, and list them all in cli->where. */
 void cli_reset_address_order(struct cli *cli);

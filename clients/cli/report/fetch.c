@@ -251,7 +251,7 @@ uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const c
     uint32_t code = collector.status == EX_NOPERM ? ERROR_ACCESS_DENIED : ERROR_GEN_FAILURE;
 
     if (started && lseek(output, 0, SEEK_SET) == 0)
-        file_load_fd(output, REPORT_PART_BYTES_MAX, &part);
+        (void)file_load_fd(output, REPORT_PART_BYTES_MAX, &part);
     if (part.len > 0) {
         report_add_node_data(r, NULL, &part, false);
         code = 0;

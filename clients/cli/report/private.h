@@ -29,7 +29,8 @@ struct value report_add_manifest(struct bug_report *r);
 
 /* Fetch the nodes' data, without printing errors. report_fetch_cluster() returns 0, or the error of
  * the contacted node. report_fetch_local() returns 0, or why the collector has sent nothing. */
-uint32_t report_fetch_cluster(struct bug_report *r);
-uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd, const char *config);
+[[nodiscard]] uint32_t report_fetch_cluster(struct bug_report *r);
+[[nodiscard]] uint32_t report_fetch_local(struct bug_report *r, const char *holdfastd,
+                                          const char *config);
 
 #endif

@@ -59,7 +59,7 @@ static const char *node_host(struct arena *a, const struct value *node)
 {
     struct address address = {0};
 
-    address_parse(value_text(node, "address"), 0, &address);
+    (void)address_parse(value_text(node, "address"), 0, &address);
     return arena_printf(a, "%s", address.host);
 }
 

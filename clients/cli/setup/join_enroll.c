@@ -142,7 +142,7 @@ int join_save_token(struct join *j)
     const char *line = arena_printf(&j->cli->arena, "%s\n", text);
     free(text);
     if (stat(j->data, &data) == 0 && file_replace(path, line, strlen(line), options)) {
-        file_sync(j->data);
+        (void)file_sync(j->data);
         return CLI_DONE;
     }
     int error = errno;

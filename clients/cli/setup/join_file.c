@@ -591,7 +591,7 @@ int join_write_file(struct join *j)
         unlink(path);
         return status;
     }
-    file_sync(folder);
+    (void)file_sync(folder);
     j->file_exists = true;
     return CLI_DONE;
 }

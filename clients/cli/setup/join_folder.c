@@ -295,14 +295,14 @@ int join_set_aside(struct join *j)
                         "off: repeat it\n");
     if (status == CLI_DONE)
         status = make_aside(j);
-    file_sync(j->data);
+    (void)file_sync(j->data);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0] && status == CLI_DONE; i++)
         status = move(j, parts[i]);
-    file_sync(j->data);
+    (void)file_sync(j->data);
     if (status == CLI_DONE && !j->founds)
         status = write_mark(j, "rejoin", "this node is to join anew\n");
     if (status == CLI_DONE)
         status = move(j, "diverged");
-    file_sync(j->data);
+    (void)file_sync(j->data);
     return status;
 }

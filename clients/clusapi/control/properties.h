@@ -22,11 +22,12 @@ struct subject {
 };
 
 /* Append the object's properties of category `set`, such as private, to a PROPLIST_WCHAR list. */
-uint32_t properties_get(struct subject *of, enum property_set set, struct proplist_builder *list);
+[[nodiscard]] uint32_t properties_get(struct subject *of, enum property_set set,
+                                      struct proplist_builder *list);
 /* Set the properties of `list` atomically; with `only_check`, only validate them. A property that
  * already has the given value is not set again. */
-uint32_t properties_set(struct subject *of, enum property_set set, struct proplist list,
-                        bool only_check);
+[[nodiscard]] uint32_t properties_set(struct subject *of, enum property_set set,
+                                      struct proplist list, bool only_check);
 
 /* Copy the properties listed in `names` (NULL-terminated) from `from` to `to`. Returns how many of
  * the names were found. */

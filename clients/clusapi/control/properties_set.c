@@ -81,7 +81,7 @@ static bool property_encode(const struct key_value *v, struct sink *s, struct ar
     if (v->type == REG_DWORD) {
         sink_uint(s, key_value_dword(v, 0));
     } else if (v->type == REG_MULTI_SZ) {
-        proplist_value_multi_sz(&multi, a, &strings, &count);
+        (void)proplist_value_multi_sz(&multi, a, &strings, &count);
         sink_array(s, (uint32_t)count);
         for (size_t i = 0; i < count; i++)
             sink_str(s, strings[i]);

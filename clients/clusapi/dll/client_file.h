@@ -22,7 +22,7 @@ struct client_file {
 /* Read the client file at `path`, in UTF-8 or in UTF-16 with a byte order mark. Returns 0,
  * ERROR_INVALID_DATA if it is damaged, or a read error; then *ret_why is a message in the arena
  * that quotes nothing of the file, and *ret has the settings before the damage. */
-uint32_t client_file_read(const char *path, struct arena *a, struct client_file *ret,
-                          const char **ret_why);
+[[nodiscard]] uint32_t client_file_read(const char *path, struct arena *a, struct client_file *ret,
+                                        const char **ret_why);
 
 #endif

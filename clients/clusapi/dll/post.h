@@ -24,8 +24,8 @@ struct server {
 
 /* Prepare to post to `address`, with the client file at `path`. Nothing is sent yet. Returns 0, or
  * a code with *ret_why, which lives until server_close(). Call that in both cases. */
-uint32_t server_open(struct server *s, const char *path, const struct address *address,
-                     const char **ret_why);
+[[nodiscard]] uint32_t server_open(struct server *s, const char *path,
+                                   const struct address *address, const char **ret_why);
 void server_close(struct server *s);
 
 /* One HTTP POST. Set the first two members, and zero the rest. After a function has returned false,

@@ -93,8 +93,8 @@ static void properties_fetch(struct emitter *t, const struct mirrored *o, const 
     if (of.answer == NULL)
         return;
     proplist_builder_init(&all, PROPLIST_WCHAR);
-    properties_get(&of, PROPERTIES_COMMON, names != NULL ? &all : list);
-    properties_get(&of, PROPERTIES_READ_ONLY, names != NULL ? &all : list);
+    (void)properties_get(&of, PROPERTIES_COMMON, names != NULL ? &all : list);
+    (void)properties_get(&of, PROPERTIES_READ_ONLY, names != NULL ? &all : list);
     if (names != NULL)
         pick_properties(&all, names, list);
     proplist_builder_release(&all);
@@ -154,7 +154,7 @@ static DWORD group_type(struct emitter *t, const struct mirrored *group, const s
     if (queue_needs_notification_data(t->queue, t->source, n))
         properties_fetch(t, group, (const char *[]){"GroupType", NULL}, &list);
     struct proplist found = wide_list_of(&list);
-    proplist_find_dword(&found, "GroupType", &type);
+    (void)proplist_find_dword(&found, "GroupType", &type);
     proplist_builder_release(&list);
     return type;
 }

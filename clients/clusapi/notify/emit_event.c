@@ -57,7 +57,7 @@ static void emit_owner_list_change(struct emitter *t, const struct mirrored *o)
     [[gnu::cleanup(bytes_release)]] struct bytes ids = BYTES_INIT;
 
     if (now != NULL && o->kind == HANDLE_RESOURCE)
-        list_possible_owners(t->session, now, &t->arena, &possible);
+        (void)list_possible_owners(t->session, now, &t->arena, &possible);
     for (uint32_t i = 0; possible != NULL && i < possible->len; i++)
         bytes_append(&ids, &(uint64_t){value_number(&possible->items[i], "id")}, sizeof(uint64_t));
     for (uint32_t i = 0; i < array_length(preferred); i++) {
@@ -88,7 +88,7 @@ static const struct value *fetch_common_property_names(struct emitter *t)
     static const struct call call = {.method = "type.get", .name = "dummy"};
     const struct value *type = NULL;
 
-    session_call(t->session, &call, &t->arena, &type);
+    (void)session_call(t->session, &call, &t->arena, &type);
     return value_get(type, "common");
 }
 
@@ -203,7 +203,7 @@ static struct mirrored *emit_new_object(struct emitter *t, enum handle_kind kind
     o->parent = event_parent_id(t, kind, event);
     o->state = (int)value_number(event, "from_code");
     if (kind == HANDLE_RESOURCE)
-        get_type_name(t->session, event, &t->arena, &type);
+        (void)get_type_name(t->session, event, &t->arena, &type);
     o->type = xstrdup(type);
     emit_object_added(t, o);
     if (kind == HANDLE_RESOURCE && o->parent == 0) /* The resource was deleted meanwhile. */

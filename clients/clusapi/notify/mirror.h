@@ -35,7 +35,7 @@ extern const enum handle_kind mirror_kinds[];
 enum handle_kind mirror_parent_kind(enum handle_kind kind);
 
 /* Read all objects of the cluster into the empty `m`. The caller releases `m`, also on failure. */
-uint32_t mirror_load(struct mirror *m, struct session *s);
+[[nodiscard]] uint32_t mirror_load(struct mirror *m, struct session *s);
 void mirror_release(struct mirror *m);
 
 /* Find a cached object by ID or by name; NULL if there is none. */

@@ -65,7 +65,7 @@ static void ports_forget_handle(const void *handle)
         struct watch *watch = queue_find_handle_close_watch(p->queue, handle);
 
         if (watch != NULL)
-            watch_wait_until_caught_up(watch, CLOSING_MS);
+            (void)watch_wait_until_caught_up(watch, CLOSING_MS);
         queue_forget_handle(p->queue, handle);
         handled_release(p);
     }

@@ -13,11 +13,12 @@ bool port_close(void *handle, enum handle_kind kind);
 /* Register a port for changes of the object of `handle`. For a cluster handle, register for all
  * objects of `type`, or for the resource type `type_name` if that is not NULL. A version 1 port
  * ignores `type`. */
-uint32_t port_register(void *port, enum port_version version, void *handle, DWORD type,
-                       const char *type_name, uint64_t filter, DWORD_PTR key);
+[[nodiscard]] uint32_t port_register(void *port, enum port_version version, void *handle,
+                                     DWORD type, const char *type_name, uint64_t filter,
+                                     DWORD_PTR key);
 /* Wait for and read a notification. A port of another version gives ERROR_INVALID_HANDLE. */
-uint32_t port_read(void *port, enum port_version version, DWORD wait_ms, notification_reader *read,
-                   void *data);
-uint32_t port_event_new(void *port, HANDLE *ret);
+[[nodiscard]] uint32_t port_read(void *port, enum port_version version, DWORD wait_ms,
+                                 notification_reader *read, void *data);
+[[nodiscard]] uint32_t port_event_new(void *port, HANDLE *ret);
 
 #endif

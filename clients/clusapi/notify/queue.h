@@ -85,7 +85,8 @@ void queue_report_loss(struct queue *q, const void *source, enum loss loss);
 
 /* Wait for the next notification, and read it. Returns the result of `read`, WAIT_TIMEOUT, or
  * ERROR_INVALID_HANDLE if the queue is closed. */
-uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read, void *data);
+[[nodiscard]] uint32_t queue_take(struct queue *q, DWORD wait_ms, notification_reader *read,
+                                  void *data);
 /* Create a Windows event that is signalled while the queue is not empty. */
 HANDLE queue_event_new(struct queue *q);
 

@@ -31,7 +31,7 @@ struct stream;
 
 /* Open a stream of the cluster's future events. `s` must outlive the stream. Returns
  * RPC_S_PROCNUM_OUT_OF_RANGE if the node's release does not number its events. */
-uint32_t stream_open(struct session *s, struct stream **ret);
+[[nodiscard]] uint32_t stream_open(struct session *s, struct stream **ret);
 void stream_free(struct stream *s); /* NULL is fine. */
 /* Make stream_next() return STREAM_STOPPED, now or soon. Any thread. */
 void stream_stop(struct stream *s);

@@ -14,15 +14,16 @@
 struct watch;
 
 /* Start watching the cluster of the session `s`. The watch retains `s` and `q`. */
-uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret);
+[[nodiscard]] uint32_t watch_open(struct session *s, struct queue *q, struct watch **ret);
 /* Stop the watch. Its thread frees the watch once any API call in progress has finished. */
 void watch_close(struct watch *w);
 const struct session *watch_get_session(const struct watch *w);
 
 /* Wait up to `wait_ms` until the watcher thread has passed all changes so far to its queue. */
-uint32_t watch_wait_until_caught_up(struct watch *w, unsigned wait_ms);
+[[nodiscard]] uint32_t watch_wait_until_caught_up(struct watch *w, unsigned wait_ms);
 /* Register `r` for future changes. If `r` is about one object of `kind`, report that object's
  * current state first. */
-uint32_t watch_register(struct watch *w, struct registration *r, enum handle_kind kind);
+[[nodiscard]] uint32_t watch_register(struct watch *w, struct registration *r,
+                                      enum handle_kind kind);
 
 #endif

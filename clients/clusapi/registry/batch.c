@@ -322,7 +322,7 @@ static uint32_t decode_notification(const struct notification *n, void *data)
     if (n->flag != PORT_BATCHES)
         return ERROR_SUCCESS;
     *ret = batch_new(HANDLE_BATCH_NOTIFICATION, NULL);
-    msgpack_read(n->buffer.data, n->buffer.len, &(*ret)->arena, &changes);
+    (void)msgpack_read(n->buffer.data, n->buffer.len, &(*ret)->arena, &changes);
     VALUE_EACH (change, changes)
         add_reported_change(*ret, change, n->name);
     return ERROR_SUCCESS;

@@ -15,21 +15,25 @@
 bool key_is_built_in(const char *path);
 
 /* List a registry key's subkeys and values, including built-in ones, without their data. */
-uint32_t key_list(struct session *s, const char *path, struct arena *a, struct key_content *ret);
+[[nodiscard]] uint32_t key_list(struct session *s, const char *path, struct arena *a,
+                                struct key_content *ret);
 /* Read registry values, including object properties. Only stored values are read atomically. */
-uint32_t key_read(struct session *s, struct key_step *reads, unsigned count, struct arena *a);
+[[nodiscard]] uint32_t key_read(struct session *s, struct key_step *reads, unsigned count,
+                                struct arena *a);
 /* Set or delete one registry value. Returns ERROR_KEY_DELETED if its key is gone. */
-uint32_t key_write(struct session *s, const struct key_step *step);
+[[nodiscard]] uint32_t key_write(struct session *s, const struct key_step *step);
 /* Set or delete distinct registry values at or below the key `top`: all, or none if one is refused.
  * Missing subkeys are created. Returns ERROR_KEY_DELETED if `top` is gone. */
-uint32_t key_write_all(struct session *s, const char *top, const struct key_step *steps,
-                       unsigned count);
-uint32_t check_step_targets_property(struct session *s, const struct key_step *step, bool *ret);
+[[nodiscard]] uint32_t key_write_all(struct session *s, const char *top,
+                                     const struct key_step *steps, unsigned count);
+[[nodiscard]] uint32_t check_step_targets_property(struct session *s, const struct key_step *step,
+                                                   bool *ret);
 
 /* Join the path of the key `o` and `below`, whose outer backslashes are ignored; NULL is "". */
-uint32_t make_key_path(const struct object *o, LPCWSTR below, struct arena *a, const char **ret);
+[[nodiscard]] uint32_t make_key_path(const struct object *o, LPCWSTR below, struct arena *a,
+                                     const char **ret);
 /* Build a registry value from a caller's arguments, copied into `a`. A NULL name is "". */
-uint32_t key_value_from_arguments(LPCWSTR name, DWORD type, const void *data, DWORD size,
-                                  struct arena *a, struct key_value *ret);
+[[nodiscard]] uint32_t key_value_from_arguments(LPCWSTR name, DWORD type, const void *data,
+                                                DWORD size, struct arena *a, struct key_value *ret);
 
 #endif

@@ -141,9 +141,9 @@ static uint32_t copy_dependency_properties(HRESOURCE handle, LPCWSTR type,
     for (size_t i = 0; (code == ERROR_SUCCESS || code == ERROR_MORE_DATA) && i < count; i++) {
         const char *text = "";
 
-        proplist_find_sz(&properties, texts[i].property, &a, &text);
+        (void)proplist_find_sz(&properties, texts[i].property, &a, &text);
         if (text[0] == '\0' && texts[i].fallback != NULL)
-            proplist_find_sz(&properties, texts[i].fallback, &a, &text);
+            (void)proplist_find_sz(&properties, texts[i].fallback, &a, &text);
         uint32_t text_code = wide_copy_out(text, texts[i].buffer, texts[i].length);
         code = text_code != ERROR_SUCCESS ? text_code : code;
     }

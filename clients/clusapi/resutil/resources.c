@@ -55,7 +55,7 @@ BOOL WINAPI ResUtilResourcesEqual(HRESOURCE hSelf, HRESOURCE hResource)
     struct object *self = handle_get(hSelf, HANDLE_RESOURCE), *other = NULL;
 
     if (self != NULL)
-        object_get_argument(self, hResource, HANDLE_RESOURCE, &other);
+        (void)object_get_argument(self, hResource, HANDLE_RESOURCE, &other);
     bool equal = other != NULL && other->id == self->id;
     handled_release(other);
     handled_release(self);

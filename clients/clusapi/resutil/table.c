@@ -103,5 +103,5 @@ VOID WINAPI ResUtilFreeParameterBlock(LPBYTE block, const LPBYTE kept,
     for (const RESUTIL_PROPERTY_ITEM *item = table; item->Name != NULL; item++)
         if (item_is_pointer(item) &&
             (kept == NULL || get_block_value(item, kept).data != get_block_value(item, block).data))
-            set_block_value(item, block, (struct proplist_value){0}, true);
+            (void)set_block_value(item, block, (struct proplist_value){0}, true);
 }

@@ -179,7 +179,8 @@ static uint32_t send_under_lock(struct round *r, const struct due *due, const st
 
     /* If recording the outcome fails, the lock expires, and the alert is sent once more. */
     if (code == 0)
-        sent_alerts_write(link, &r->lock, 0, due->key, deliver_alert(r, due, message, &storage));
+        (void)sent_alerts_write(link, &r->lock, 0, due->key,
+                                deliver_alert(r, due, message, &storage));
     return code;
 }
 

@@ -24,14 +24,15 @@ struct send_lock {
 
 /* Read the send lock, and the sent alerts as a map from key to message, allocated in `a`. Returns
  * 0, ERROR_INVALID_DATA if the stored lock is damaged, or the error of an API call. */
-uint32_t sent_alerts_read(struct daemon_link *link, struct arena *a, struct send_lock *ret_lock,
-                          struct value *ret_sent);
+[[nodiscard]] uint32_t sent_alerts_read(struct daemon_link *link, struct arena *a,
+                                        struct send_lock *ret_lock, struct value *ret_sent);
 
 /* Record the alert `message` under `key` (NULL: delete the record), and hold the send lock for
  * `hold_ms`. Returns 0 with the new *lock; error 5986 (condition failed) if another node has
  * written since *lock was read; or the API call's error. */
-uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock, uint64_t hold_ms,
-                           const char *key, const struct value *message);
+[[nodiscard]] uint32_t sent_alerts_write(struct daemon_link *link, struct send_lock *lock,
+                                         uint64_t hold_ms, const char *key,
+                                         const struct value *message);
 
 /* Append a step for the API call registry.write, about the binary value `name`. `data` is borrowed,
  * and is NULL for a verb that takes no data. */

@@ -11,7 +11,7 @@
 void local_sent_alerts_init(struct local_ledger *l, const char *directory)
 {
     *l = (struct local_ledger){.path = xasprintf("%s/alerts", directory)};
-    file_load(l->path, 0, SIZE_MAX, &l->sent);
+    (void)file_load(l->path, 0, SIZE_MAX, &l->sent);
 }
 
 void local_sent_alerts_release(struct local_ledger *l)

@@ -39,7 +39,7 @@ struct web_config {
 
 /* Read the configuration file; "-" is standard input. Returns 0 with a configuration to release, or
  * an error code after writing each error to `errors` as "PATH:LINE: text". */
-uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret);
+[[nodiscard]] uint32_t web_config_load(const char *path, FILE *errors, struct web_config *ret);
 void web_config_release(struct web_config *c);
 
 #endif

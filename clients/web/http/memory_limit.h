@@ -25,8 +25,8 @@ void memory_limit_unreserve(void);
 /* Reserve memory for `bytes` of input, in this thread; outside of a handler any size passes. May
  * wait some seconds. Returns 0; or, with a static text in *ret_message, RPC_S_SERVER_TOO_BUSY, or
  * ERROR_MORE_DATA if there is never space for so much. */
-uint32_t memory_limit_reserve(size_t bytes, const char **ret_message);
+[[nodiscard]] uint32_t memory_limit_reserve(size_t bytes, const char **ret_message);
 /* Reserve memory like memory_limit_reserve(), but `bytes` is the size of the decoded data. */
-uint32_t memory_limit_reserve_decoded(size_t bytes, const char **ret_message);
+[[nodiscard]] uint32_t memory_limit_reserve_decoded(size_t bytes, const char **ret_message);
 
 #endif

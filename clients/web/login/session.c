@@ -24,7 +24,7 @@ static const char *cookie_prefix(struct exchange *x)
 {
     struct address host = {0};
 
-    address_parse(http_header(x, "Host"), 443, &host);
+    (void)address_parse(http_header(x, "Host"), 443, &host);
     return arena_printf(x->arena, "%sholdfast-%u-", x->tls ? "__Host-" : "", host.port);
 }
 

@@ -29,8 +29,8 @@ struct shared_replica shared_replica(struct daemon_link *link);
 
 /* Read a login session from this node's replica, or linearizably if `fresh`; strings go into the
  * arena. Returns 0, ERROR_NOT_FOUND if the session is absent or expired, or the daemon's error. */
-uint32_t load_session(struct daemon_link *link, const struct key_id *id, bool fresh,
-                      struct arena *a, struct shared_session *ret);
+[[nodiscard]] uint32_t load_session(struct daemon_link *link, const struct key_id *id, bool fresh,
+                                    struct arena *a, struct shared_session *ret);
 /* List the login sessions in this node's replica, newest first, including expired ones. */
 unsigned shared_sessions_list(struct daemon_link *link, struct arena *a,
                               struct shared_session **ret);

@@ -53,8 +53,8 @@ bool rest_decode_properties(struct rest *r, const struct method *m, const struct
 
 /* Make an API call as the web user; the reply is allocated in `a`. `params` is a map or NULL. A
  * read inherits the request's `stale`. Returns 0, or a code and `r->message`; sends no response. */
-uint32_t rest_try_call(struct rest *r, const char *method, const struct value *params,
-                       struct arena *a, const struct value **ret);
+[[nodiscard]] uint32_t rest_try_call(struct rest *r, const char *method, const struct value *params,
+                                     struct arena *a, const struct value **ret);
 /* Make an API call like rest_try_call(); on failure send the error response and return NULL. */
 const struct value *rest_call(struct rest *r, const char *method, const struct value *params);
 /* Send the HTTP error response for `code`, which rest_try_call() has returned. */

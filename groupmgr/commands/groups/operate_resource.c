@@ -118,7 +118,7 @@ uint32_t apply_resource_online(struct cluster *c, const struct command *cmd, str
     if (code == 0)
         code = group_providers_online_check(g, d.host, reply);
     else if (code == ERROR_NODE_CANT_HOST_RESOURCE)
-        group_providers_online_check(g, g->owner, reply); /* Only for the better text. */
+        (void)group_providers_online_check(g, g->owner, reply); /* Only for the better text. */
     if (code != 0)
         return code;
     c->visit++;

@@ -5,11 +5,12 @@
 #include "groupmgr/state/record.h"
 
 /* Refuse a command that would break a promotion, before its handler runs; else return 0. */
-uint32_t check_command_against_promotions(const struct cluster *c, const struct command *cmd,
-                                          struct reply *reply);
+[[nodiscard]] uint32_t check_command_against_promotions(const struct cluster *c,
+                                                        const struct command *cmd,
+                                                        struct reply *reply);
 /* Check that `r`, which need not be a promotion, may move to the group `to`. */
-uint32_t promotion_move_check(const struct resource_record *r, const struct group_record *to,
-                              struct reply *reply);
+[[nodiscard]] uint32_t promotion_move_check(const struct resource_record *r,
+                                            const struct group_record *to, struct reply *reply);
 
 /* Link the Promotion resource `r` to the resource that its `Of` names, or unlink `r` before its
  * deletion. Both functions ignore other resources and clone instances. */

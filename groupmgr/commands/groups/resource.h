@@ -4,10 +4,11 @@
 
 #include "groupmgr/state/record.h"
 
-uint32_t refuse_if_resource_has_dependent(const struct resource_record *r, struct reply *reply);
+[[nodiscard]] uint32_t refuse_if_resource_has_dependent(const struct resource_record *r,
+                                                        struct reply *reply);
 /* Return 0 if `cmd` may delete `r`, or else a code with the reason in `reply`. */
-uint32_t resource_delete_check(const struct resource_record *r, const struct command *cmd,
-                               struct reply *reply);
+[[nodiscard]] uint32_t resource_delete_check(const struct resource_record *r,
+                                             const struct command *cmd, struct reply *reply);
 /* Delete and free `r`, which has passed resource_delete_check(). */
 void resource_delete(struct cluster *c, struct resource_record *r);
 

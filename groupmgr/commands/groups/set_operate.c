@@ -288,7 +288,7 @@ static void member_stop(const struct set_call *call, struct group_record *m)
 
 static void forward_call_to_member(const struct set_call *call, struct group_record *m)
 {
-    run_handler_for_member(call, &m->group);
+    (void)run_handler_for_member(call, &m->group);
 }
 
 static void set_clone_desired_offline(const struct set_call *call, bool permanently)

@@ -32,10 +32,13 @@
 /* incarnation_check_successor() checks a NODE_UP that follows another incarnation of `known`.
  * incarnation_check_lease_expired() checks a NODE_DOWN which says that the lease of `n` ran out.
  * Each returns 0 or refuses. */
-uint32_t incarnation_check_successor(const struct cluster *c, const struct node_record *known,
-                                     const struct command *cmd, struct reply *reply);
-uint32_t incarnation_check_lease_expired(const struct cluster *c, const struct node_record *n,
-                                         const struct command *cmd, struct reply *reply);
+[[nodiscard]] uint32_t incarnation_check_successor(const struct cluster *c,
+                                                   const struct node_record *known,
+                                                   const struct command *cmd, struct reply *reply);
+[[nodiscard]] uint32_t incarnation_check_lease_expired(const struct cluster *c,
+                                                       const struct node_record *n,
+                                                       const struct command *cmd,
+                                                       struct reply *reply);
 /* True if a node that comes up with `next` is sure that its `former` incarnation has ended. */
 bool incarnation_supersedes(const struct life_facts *next, const struct life_facts *former);
 void store_incarnation_report(struct cluster *c, struct node_record *n,

@@ -11,8 +11,8 @@
 
 /* Copy the outdated-RESOURCE attributes of `n` to the cluster before the node's eviction. Returns
  * 0, or an error code without any change if they do not fit. */
-uint32_t save_outdated_flags_to_cluster(struct cluster *c, struct node_record *n,
-                                        struct reply *reply);
+[[nodiscard]] uint32_t save_outdated_flags_to_cluster(struct cluster *c, struct node_record *n,
+                                                      struct reply *reply);
 void copy_outdated_flags_to_node(struct cluster *c, struct node_record *n);
 
 #endif

@@ -25,14 +25,15 @@
 /* Mark the down node `n` as having no data directory, and record an event with `text`. */
 void node_mark_awaiting_replacement(struct cluster *c, struct node_record *n, const char *text);
 /* Refuse to replace node `n` while it is up, is being fenced or may still run services. */
-uint32_t check_node_can_be_replaced(const struct cluster *c, const struct node_record *n,
-                                    struct reply *reply);
+[[nodiscard]] uint32_t check_node_can_be_replaced(const struct cluster *c,
+                                                  const struct node_record *n, struct reply *reply);
 /* Mark node `n` as having no data directory, if that is safe. Returns 0, or an error code. */
-uint32_t node_prepare_replacement(struct cluster *c, struct node_record *n, struct reply *reply);
+[[nodiscard]] uint32_t node_prepare_replacement(struct cluster *c, struct node_record *n,
+                                                struct reply *reply);
 /* replacement_join_check() checks that a new data directory may join as node `n`, which has lost
  * its own: 0, or an error code. node_replace() then gives the node the new id `next`. */
-uint32_t replacement_join_check(const struct cluster *c, const struct node_record *n,
-                                const struct command *cmd, struct reply *reply);
+[[nodiscard]] uint32_t replacement_join_check(const struct cluster *c, const struct node_record *n,
+                                              const struct command *cmd, struct reply *reply);
 void node_replace(struct cluster *c, struct node_record *n, uint32_t next);
 
 #endif

@@ -29,7 +29,7 @@ const struct resource *group_locked_resource(const struct group_record *g, bool 
 const struct resource *find_lock_blocking_call(const struct group *g, bool stops, bool marked);
 /* Return whether the online, offline or restart `cmd` has the flag that ignores locks. */
 bool command_ignores_locks(const struct cluster *c, const struct command *cmd);
-uint32_t refuse_if_locked(const struct resource *locked, struct reply *reply);
+[[nodiscard]] uint32_t refuse_if_locked(const struct resource *locked, struct reply *reply);
 /* Return whether the start of `g` must not preempt or displace a locked group. True for a client's
  * online without the flag to ignore locks, for an additional clone instance, and for a group that
  * was itself preempted. False for a start that restores a service. */

@@ -17,7 +17,7 @@ static inline bool rule_is_about_conditions(enum placement_rule rule)
 }
 
 /* Get 0 if node `n` can host groups, or else the error code that says why not. */
-uint32_t check_node_can_host(const struct node_record *n);
+[[nodiscard]] uint32_t check_node_can_host(const struct node_record *n);
 /* Get the suffix for a node's name in an error message: a note that it is a witness, or "". */
 const char *witness_error_suffix(const struct cluster *c, const struct node_record *n);
 /* Choose the best node for `g`, NULL if there is none. `ret` gets the decision: that node, and for
@@ -46,7 +46,7 @@ uint64_t placement_able_nodes(const struct cluster *c, const struct group_record
  * 5005 down or leaving, or the lost owner may still run the group; 5015 not a possible owner, or
  * refused by a handler; 5071 a witness, or enforced anti-affinity; 5079 it lacks a type; 5957 no
  * capacity. */
-uint32_t placement_target_code(struct cluster *c, struct group_record *g,
-                               const struct node_record *n, const struct question *q);
+[[nodiscard]] uint32_t placement_target_code(struct cluster *c, struct group_record *g,
+                                             const struct node_record *n, const struct question *q);
 
 #endif

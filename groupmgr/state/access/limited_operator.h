@@ -13,12 +13,13 @@ enum { QUEUED_MOVE_MUST_NOT_PREEMPT = 0x40000000 };
 enum object_kind limited_operator_object(enum command_kind kind);
 /* Check that `who` may operate the group or resource `name`. Returns 0, or ERROR_ACCESS_DENIED. An
  * object that does not exist is reported as such, since `who` may read that anyway. */
-uint32_t limited_operator_check_object(const struct cluster *c, const struct author *who,
-                                       enum object_kind object, const char *name,
-                                       struct reply *ret);
+[[nodiscard]] uint32_t limited_operator_check_object(const struct cluster *c,
+                                                     const struct author *who,
+                                                     enum object_kind object, const char *name,
+                                                     struct reply *ret);
 /* Check the object of `cmd`, and all other groups that `cmd` would stop or displace. */
-uint32_t limited_operator_check_command(const struct cluster *c, const struct command *cmd,
-                                        struct reply *ret);
+[[nodiscard]] uint32_t limited_operator_check_command(const struct cluster *c,
+                                                      const struct command *cmd, struct reply *ret);
 /* Return whether `cmd` only asks for a start that is due anyway, as in a failover. Such a call must
  * not cost the group its right to preempt. */
 bool limited_operator_repeats_start(const struct cluster *c, const struct command *cmd);

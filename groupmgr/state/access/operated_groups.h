@@ -16,8 +16,8 @@ struct operated_groups operated_groups_copy(const struct operated_groups *list);
 void operated_groups_release(struct operated_groups *list);
 
 /* Check that a grant may list the groups `names`. Returns 0, or an error code. */
-uint32_t operated_groups_check(const struct cluster *c, const struct name_list *names,
-                               struct reply *reply);
+[[nodiscard]] uint32_t operated_groups_check(const struct cluster *c, const struct name_list *names,
+                                             struct reply *reply);
 /* Make a list of `names`, which have passed the check. The caller releases it. */
 struct operated_groups operated_groups_by_names(const struct cluster *c,
                                                 const struct name_list *names);

@@ -24,8 +24,8 @@ bool instance_continues_on_lost_node(const struct resource *r);
 const struct resource *find_instance_running_without_lease(const struct group *m);
 /* Refuse a change of `set` if a resource has LeaseLossAction=continue, or a clone instance may
  * still run with that setting. `change` names the change in the error message. */
-uint32_t refuse_if_set_runs_without_lease(const struct group *set, const char *change,
-                                          struct reply *reply);
+[[nodiscard]] uint32_t refuse_if_set_runs_without_lease(const struct group *set, const char *change,
+                                                        struct reply *reply);
 /* Get why LeaseLossAction=continue is refused for a resource of `type` in `g`; NULL if allowed. */
 const char *why_cannot_run_without_lease(const struct group *g, const char *type);
 

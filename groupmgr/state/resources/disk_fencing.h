@@ -36,6 +36,6 @@ const struct node *lost_node_that_may_write_disk(const struct resource *r);
 bool resource_disk_is_locked(const struct resource *r);
 /* Check whether the disk of `r` may be tested or released: no resource with its Device uses it, or
  * may still do so on a lost node. Returns 0, or an error code with detail. Visits all resources. */
-uint32_t disk_idle_check(const struct resource *r, struct reply *ret);
+[[nodiscard]] uint32_t disk_idle_check(const struct resource *r, struct reply *ret);
 
 #endif

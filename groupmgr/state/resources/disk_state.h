@@ -12,8 +12,8 @@ void disk_assign_group_tag(struct cluster *c, const struct resource_record *r);
 /* Set DiskFencing=none on a resource from before DISK_FENCING_LEVEL. */
 void upgrade_disk_fencing_setting(struct cluster *c, struct resource_record *r);
 /* Refuse a new Device for a locked disk, and a DiskFencing that the disk's reservation forbids. */
-uint32_t disk_settings_check(const struct resource_record *r, const struct property_list *list,
-                             struct reply *reply);
+[[nodiscard]] uint32_t disk_settings_check(const struct resource_record *r,
+                                           const struct property_list *list, struct reply *reply);
 /* Forget the fencing test result if the properties in `list`, not yet stored, change the disk. */
 void disk_on_settings_change(struct resource_record *r, const struct property_list *list);
 /* Forget the fencing tests of all disks that the new node `n` may own: they did not cover `n`. */

@@ -20,7 +20,8 @@ bool resource_may_still_run(const struct resource *r);
  * `risk_running_twice`. Returns 0 or an error code. Changes no state, but overwrites the `visit`
  * marks. The cost grows with the resources of the command's group, and of the groups that wait for
  * a lost node. */
-uint32_t double_run_check(struct cluster *c, const struct command *cmd, struct reply *ret);
+[[nodiscard]] uint32_t double_run_check(struct cluster *c, const struct command *cmd,
+                                        struct reply *ret);
 /* Get a resource that may still run on a lost node, and that could be the same service or disk as
  * the resource that `cmd` creates or configures, although no property shows that. NULL: none. */
 const struct resource *find_possible_double_run(const struct cluster *c, const struct command *cmd);

@@ -8,7 +8,7 @@
 #include "groupmgr/state/resources/held_guest.h"
 
 /* Check the form and the limits of `facts`. Returns 0, or a code with the reason in `reply`. */
-uint32_t guest_facts_check(const struct guest_facts *facts, struct reply *reply);
+[[nodiscard]] uint32_t guest_facts_check(const struct guest_facts *facts, struct reply *reply);
 /* Make copies of `xml` and `facts` the newest version of `r`, which is held from now on. */
 void guest_add_version(struct cluster *c, struct resource_record *r, const char *xml,
                        const struct guest_facts *facts, const char *by);

@@ -69,7 +69,8 @@ const struct resource *cluster_next_held_guest(const struct cluster *c,
 
 /* Return 0 if the state would accept `cmd` now, or else the code, with the reason in `reply`.
  * `cmd` is a GUEST_DEFINE or a GUEST_RELEASE. Its author's permission is not checked. */
-uint32_t guest_command_check(struct cluster *c, const struct command *cmd, struct reply *reply);
+[[nodiscard]] uint32_t guest_command_check(struct cluster *c, const struct command *cmd,
+                                           struct reply *reply);
 
 /* Like cluster_write(), but leave out the XML of all guests, on which no rule depends. */
 void cluster_write_for_dry_run(const struct cluster *c, struct sink *s);

@@ -21,7 +21,7 @@ void create_clone_instance(struct cluster *c, struct group_record *member,
 void member_remove(struct cluster *c, struct group_record *member); /* It must be stopped. */
 /* Rename a set member and its resources after the set, a set resource or the node was renamed. */
 void member_update_names(struct cluster *c, struct group_record *member);
-uint32_t refuse_if_member(const struct group_record *g, struct reply *reply);
+[[nodiscard]] uint32_t refuse_if_member(const struct group_record *g, struct reply *reply);
 
 /* While reading a snapshot: link a member to its group set, or a clone instance to its original. */
 void read_set_membership(struct cluster *c, struct group_record *g, struct field_reader *r);

@@ -29,8 +29,8 @@ const struct common *common_property_table(enum object_kind object, size_t *ret_
 const struct common *common_find(enum object_kind object, const char *name, uint32_t level);
 /* Check `p` as a value of the property at that functional level: 0, or an error code with
  * detail. */
-uint32_t common_check(const struct common *common, uint32_t level, const struct property *p,
-                      struct reply *reply);
+[[nodiscard]] uint32_t common_check(const struct common *common, uint32_t level,
+                                    const struct property *p, struct reply *reply);
 /* Store a checked value in the public object `of`. */
 void common_set(const struct common *common, void *of, const struct property *p);
 /* Set every common property of `of`, which is all zero, to its preset. */

@@ -7,10 +7,13 @@
 #include "groupmgr/state/record.h"
 
 /* Validate all properties in `list`: 0, or an error code with detail. */
-uint32_t check_common_properties(const struct cluster *c, enum object_kind object,
-                                 const struct property_list *list, struct reply *reply);
-uint32_t resource_properties_check(const struct cluster *c, const struct resource_record *r,
-                                   const struct property_list *list, struct reply *reply);
+[[nodiscard]] uint32_t check_common_properties(const struct cluster *c, enum object_kind object,
+                                               const struct property_list *list,
+                                               struct reply *reply);
+[[nodiscard]] uint32_t resource_properties_check(const struct cluster *c,
+                                                 const struct resource_record *r,
+                                                 const struct property_list *list,
+                                                 struct reply *reply);
 /* Set validated properties. resource_properties_set() returns true if a change takes effect only at
  * the resource's next start. */
 void set_common_properties(const struct cluster *c, enum object_kind object, void *of,

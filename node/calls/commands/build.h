@@ -33,7 +33,7 @@ typedef uint32_t build_fn(struct building *b);
 #define build_refuse_parameter(b, ...) build_refuse(b, ERROR_INVALID_PARAMETER, __VA_ARGS__)
 
 /* Fill b->cmd for the API method `m`, using its builder `build`. Returns the builder's result. */
-uint32_t build_command(struct building *b, const struct method *m, build_fn *build);
+[[nodiscard]] uint32_t build_command(struct building *b, const struct method *m, build_fn *build);
 
 /* Convert a whole float such as 3000.0 to an integer; return any other value unchanged. */
 struct value build_float_to_integer(struct value v);
@@ -54,14 +54,15 @@ bool reply_code_means_accepted(uint32_t code);
 
 /* build_type.c: check and complete the properties in b->cmd by the resource's type: for a new
  * resource of type `name`, or for an existing resource. */
-uint32_t complete_resource_create_command(struct building *b, const char *name);
-uint32_t complete_resource_set_command(struct building *b);
+[[nodiscard]] uint32_t complete_resource_create_command(struct building *b, const char *name);
+[[nodiscard]] uint32_t complete_resource_set_command(struct building *b);
 /* Return whether building a resource.set from `params` reads the current settings of `r`. `r` is
  * NULL if the local replica lacks the resource. */
 bool change_depends_on_stored_settings(const struct value *params, const struct resource *r);
 /* Refuse `what`, such as a type or a property, unless the cluster has the functional level `level`.
  * The level never goes down, so a stale replica errs on the safe side. */
-uint32_t require_functional_level(struct building *b, const char *what, uint32_t level);
+[[nodiscard]] uint32_t require_functional_level(struct building *b, const char *what,
+                                                uint32_t level);
 /* Add a property to b->cmd. The command borrows from `p`. */
 void build_add_property(struct building *b, const struct property *p);
 
@@ -73,13 +74,13 @@ void build_budget(struct building *b, const struct type *former, const struct ty
 
 /* build_instructions.c: refuse the stop instructions (per-type stop options) in b->cmd that a
  * resource cannot parse, and warn of those that no resource accepts. */
-uint32_t build_check_stop_instructions(struct building *b);
+[[nodiscard]] uint32_t build_check_stop_instructions(struct building *b);
 /* instruction_synonyms.c: give each instruction in b->cmd that is named by a synonym the name of
  * its type, or drop it if the list has another instruction for that type. The list is valid. */
 void build_replace_instruction_synonyms(struct building *b);
 
 /* build_lock.c: check that the drain in b->cmd can wait for resource locks, or warn of them. */
-uint32_t build_check_drain_locks(struct building *b);
+[[nodiscard]] uint32_t build_check_drain_locks(struct building *b);
 
 /* ---------------------------------------------------------------- build_secrets.c */
 
@@ -87,12 +88,12 @@ uint32_t build_check_drain_locks(struct building *b);
 bool params_have_secret_mask(const struct value *params);
 /* Where b->cmd sets a property to SECRET_MASK, keep the secret that the resource `r` has; refuse
  * the command if there is none. `r` is NULL for a new resource. */
-uint32_t restore_masked_resource_secrets(struct building *b, const struct type *t,
-                                         const struct resource *r);
+[[nodiscard]] uint32_t restore_masked_resource_secrets(struct building *b, const struct type *t,
+                                                       const struct resource *r);
 /* Like restore_masked_resource_secrets(), for the fence device that b->cmd names. */
-uint32_t restore_masked_device_secrets(struct building *b);
+[[nodiscard]] uint32_t restore_masked_device_secrets(struct building *b);
 /* Like restore_masked_resource_secrets(), for the property Attributes of a node.set. */
-uint32_t restore_masked_node_attributes(struct building *b);
+[[nodiscard]] uint32_t restore_masked_node_attributes(struct building *b);
 /* In a dry run: mask what the conditions of a group compare secret attributes with. The group's
  * placement would otherwise confirm a reader's guess. */
 void mask_guessed_attribute_values(struct building *b);

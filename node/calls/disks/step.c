@@ -68,7 +68,7 @@ static bool lock_is_still_held(const struct step *s, struct arena *a)
 {
     const struct value *order = NULL;
 
-    msgpack_read(s->order.data, s->order.len, a, &order);
+    (void)msgpack_read(s->order.data, s->order.len, a, &order);
     uint64_t lock = value_number(order, "lock");
     const struct resource *r =
         cluster_resource(replica_cluster(s->api->config.replica), value_number(order, "resource"));

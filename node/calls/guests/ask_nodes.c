@@ -154,7 +154,7 @@ static void ask_self_once(struct round *r)
         return;
     r->has_asked_self = true;
     inquiry_ref(&r->inquiry);
-    msgpack_read(r->params.data, r->params.len, &a, &params);
+    (void)msgpack_read(r->params.data, r->params.len, &a, &params);
     answer_here(r->api, params, on_own_answer, r);
 }
 

@@ -71,7 +71,7 @@ static void lower_priority(void)
 {
     sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){0});
     setpriority(PRIO_PROCESS, 0, NICENESS);
-    file_write_setting("/proc/self/oom_score_adj", "1000");
+    (void)file_write_setting("/proc/self/oom_score_adj", "1000");
     alarm(REPORT_COLLECT_MS / 1000); /* Time out even if the parent process has died. */
 }
 

@@ -91,7 +91,7 @@ struct api_config {
 };
 
 /* Open all servers. Returns 0, or a code with *ret_why (to free). */
-uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_why);
+[[nodiscard]] uint32_t api_open(const struct api_config *config, struct api **ret, char **ret_why);
 /* Begin to answer calls; until then they get ERROR_NOT_READY. */
 void api_start(struct api *a, struct consensus *consensus);
 void api_close(struct api *a);

@@ -87,7 +87,7 @@ static void predict_local_disk_protection(struct prediction *p)
 
     p->has_asked_self = true;
     inquiry_ref(&p->inquiry);
-    msgpack_read(p->params.data, p->params.len, &a, &params);
+    (void)msgpack_read(p->params.data, p->params.len, &a, &params);
     standby_predict_disk_protection(p->request->api->config.standby,
                                     value_get_map(params, "question"),
                                     on_local_disk_protection_result, p);

@@ -16,9 +16,10 @@
 bool api_is_secured(const struct api *a);
 /* Check whether the caller `who` has the access level `needed`. Returns 0, ERROR_ACCESS_DENIED, or
  * ERROR_NOT_READY if this node cannot know; on error, `fault` gets the reason. */
-uint32_t permission_check_access(const struct api *a, const struct author *who, enum access needed,
-                                 char fault[PARAMS_FAULT_BYTES]);
-uint32_t permission_check_call(const struct request *r, char fault[PARAMS_FAULT_BYTES]);
+[[nodiscard]] uint32_t permission_check_access(const struct api *a, const struct author *who,
+                                               enum access needed, char fault[PARAMS_FAULT_BYTES]);
+[[nodiscard]] uint32_t permission_check_call(const struct request *r,
+                                             char fault[PARAMS_FAULT_BYTES]);
 /* Return whether a state that is newer than this node's could give `who` more access. */
 bool permissions_may_be_stale(const struct api *a, const struct author *who);
 /* Get the caller's identity to record in a replicated command; borrowed. It is AUTHOR_CLUSTER

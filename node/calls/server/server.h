@@ -139,7 +139,8 @@ unsigned api_timeout(const struct value *params);
 /* Get the code to answer with after relay_read() has given `code`. `message` gets an explanation,
  * or "". */
 enum { READ_FAILURE_BYTES = 1280 };
-uint32_t api_read_failure(const struct api *a, uint32_t code, char *message, size_t size);
+[[nodiscard]] uint32_t api_read_failure(const struct api *a, uint32_t code, char *message,
+                                        size_t size);
 /* Write to `message` what may explain a missing quorum: which member refuses this node, or why a
  * pair's tiebreaker does not help. If neither applies, write nothing and return false. */
 bool api_describe_refusal(const struct api *a, char *message, size_t size);
@@ -149,7 +150,7 @@ bool api_describe_refusal(const struct api *a, char *message, size_t size);
 const char *peer_incompatibility(const struct api *a, const struct caller *c);
 /* peer_keys.c: return 0 if the key of the caller of peer.hello is that of node `id`. Otherwise
  * return the code to refuse it with; *ret_fault is borrowed until the next call. */
-uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault);
+[[nodiscard]] uint32_t check_peer_key(const struct request *r, uint32_t id, const char **ret_fault);
 /* peer.c: return the reason to refuse a node whose configuration file has the cluster name `name`,
  * or NULL if `name` is this cluster's name. The text is borrowed until the next call. */
 const char *api_other_cluster(struct api *a, const char *name);

@@ -157,7 +157,7 @@ static bool ask_node(struct take_over *t, uint32_t id)
     if (id != config_of(t)->self)
         return inquiry_ask(&t->inquiry, id, "peer.take_over", &t->params, STANDBY_TAKE_OVER_MS);
     inquiry_ref(&t->inquiry);
-    msgpack_read(t->params.data, t->params.len, &a, &params);
+    (void)msgpack_read(t->params.data, t->params.len, &a, &params);
     standby_run_task(config_of(t)->standby, value_get_map(params, "question"), on_local_output, t);
     return true;
 }

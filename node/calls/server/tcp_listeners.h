@@ -10,8 +10,9 @@ struct api;
 
 /* Open a->listeners; a->gate must be set. Fails if the configured address cannot be used, unless it
  * is only missing and the node has others. Returns 0, or a code with *ret_why (to free). */
-uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
-                            void (*accepted)(struct rpc_conn *c, void *data), char **ret_why);
+[[nodiscard]] uint32_t tcp_listeners_open(struct api *a, const struct rpc_handlers *handlers,
+                                          void (*accepted)(struct rpc_conn *c, void *data),
+                                          char **ret_why);
 /* Listen on the node's addresses `own`, and close the connections at addresses it has lost. */
 void tcp_listeners_update(struct api *a, const struct node_addresses *own);
 void tcp_listeners_on_keys_changed(struct api *a);

@@ -184,7 +184,7 @@ static void run_tunnel_end(const struct tunnel_order *order)
     if (order->role == TUNNEL_ENTRANCE ? open_entrance(&e) : open_exit(&e)) {
         int null = open("/dev/null", O_RDWR | O_CLOEXEC);
 
-        file_write_all(STDOUT_FILENO, "", 1);
+        (void)file_write_all(STDOUT_FILENO, "", 1);
         for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
             dup2(null, fd);
         carry_one_connection(&e);

@@ -91,7 +91,7 @@ struct config {
 
 /* Read `path`. Errors go to `errors`, a line each: "FILE:LINE: text". Returns 0 with a config to
  * release, ERROR_INVALID_DATA, or why the file cannot be read. */
-uint32_t config_load(const char *path, FILE *errors, struct config *ret);
+[[nodiscard]] uint32_t config_load(const char *path, FILE *errors, struct config *ret);
 
 enum { ROUND_TRIPS_MS = 50 }; /* Time for disks and messages: votes, the first entry, a pulse. */
 

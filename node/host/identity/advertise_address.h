@@ -13,7 +13,7 @@
 /* Set c->reached to this node's external address; its host is "" if c->listen suffices. Returns 0,
  * or ERROR_HOST_UNREACHABLE with *ret_why (to free) while there is no route to any other node. May
  * block for two seconds for each node that cannot be looked up. */
-uint32_t advertise_address_find(struct config *c, char **ret_why);
+[[nodiscard]] uint32_t advertise_address_find(struct config *c, char **ret_why);
 
 #define ADVICE_ALL_ADDRESSES                                                                    \
     "If the addresses of all nodes have changed, list the new ones as `peers` in every node's " \
@@ -22,6 +22,6 @@ uint32_t advertise_address_find(struct config *c, char **ret_why);
 /* Warn if a member's address has changed or is missing on this machine. For a joining node, fail
  * with *ret_why (to free) if it cannot listen at its address: the join would use up the token, and
  * add an unreachable member. */
-uint32_t advertise_address_check(const struct config *c, char **ret_why);
+[[nodiscard]] uint32_t advertise_address_check(const struct config *c, char **ret_why);
 
 #endif

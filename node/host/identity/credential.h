@@ -11,7 +11,8 @@
 /* Load the secret or CA credential that the configuration file names; PROOF_NONE if none. Returns
  * 0, or a code with *ret_why (to free). On an existing member, an unreadable secret is only
  * logged. */
-uint32_t credential_load(const struct config *config, struct credential *ret, char **ret_why);
+[[nodiscard]] uint32_t credential_load(const struct config *config, struct credential *ret,
+                                       char **ret_why);
 /* Get the credential for joining the cluster: the token that `holdfast node join` has left in the
  * data directory, or else `of_file`, from the configuration file. */
 struct credential credential_choose(const struct config *config, const struct credential *of_file);

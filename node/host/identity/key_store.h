@@ -45,12 +45,13 @@ struct key_store {
  * of *ret, since the node can make a new key. In a secured one it gives ERROR_FILE_CORRUPT, with
  * *ret_why (to free). `s->has_marker` may be true although `ret->list` is of an open cluster: the
  * disk was full when the cluster was secured. */
-uint32_t key_store_read(struct key_store *s, const char *data_dir, struct key_record *ret,
-                        char **ret_why);
+[[nodiscard]] uint32_t key_store_read(struct key_store *s, const char *data_dir,
+                                      struct key_record *ret, char **ret_why);
 /* Detect and log which key files have vanished, so that key_store_write() recreates them. */
 void key_store_detect_lost_files(struct key_store *s);
 /* Write `r` durably to the node's key files. Returns 0, or a code with *ret_why (to free); the
  * files then hold either `r` or their former contents. */
-uint32_t key_store_write(struct key_store *s, const struct key_record *r, char **ret_why);
+[[nodiscard]] uint32_t key_store_write(struct key_store *s, const struct key_record *r,
+                                       char **ret_why);
 
 #endif

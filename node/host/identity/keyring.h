@@ -27,7 +27,8 @@ struct keyring;
 
 /* Read DATA/keys/, and make the node's key if there is none; blocks. Call it before the loop
  * exists. Returns 0, or a code with *ret_why (to free). */
-uint32_t keyring_open(const struct config *config, struct keyring **ret, char **ret_why);
+[[nodiscard]] uint32_t keyring_open(const struct config *config, struct keyring **ret,
+                                    char **ret_why);
 /* Read DATA/keys/ without changing it, for offline commands; blocks. Returns NULL if the cluster is
  * secured and the key files are unusable. */
 struct keyring *keyring_open_read_only(const struct config *config);
@@ -103,7 +104,7 @@ bool keyring_rekey(struct keyring *k, keyring_rekeyed done, void *data);
 /* ------------------------------------------------------- becoming a member */
 
 /* Bootstrap a secured cluster from an empty directory; blocks. Returns 0 or a code. */
-uint32_t keyring_bootstrap_secured(struct keyring *k);
+[[nodiscard]] uint32_t keyring_bootstrap_secured(struct keyring *k);
 /* Return whether the cluster is secured, and the initial member `id` has yet to register a key. */
 bool keyring_awaits_initial_member(const struct keyring *k, uint32_t id);
 /* Register `key` for the initial member `id`, which has proved the cluster secret. Returns NULL, or
@@ -114,8 +115,8 @@ void keyring_write_keys_for_new_node(const struct keyring *k, uint32_t id, const
                                      struct sink *s);
 /* Store the node keys and endorsements from the member that has admitted this node; blocks until
  * they are durable. Returns 0, or a code with *ret_why (to free). */
-uint32_t keyring_store_keys_from_join(struct keyring *k, const struct value *welcome,
-                                      char **ret_why);
+[[nodiscard]] uint32_t keyring_store_keys_from_join(struct keyring *k, const struct value *welcome,
+                                                    char **ret_why);
 
 /* ------------------------------------------------- agreeing with the state */
 

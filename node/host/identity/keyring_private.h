@@ -46,7 +46,7 @@ void keyring_recheck_endorsed_keys(struct keyring *k);
 
 /* Choose this node's key at startup: the one in [tls], else the data directory's, else a new one.
  * Returns 0, or a code with *ret_why (to free). */
-uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why);
+[[nodiscard]] uint32_t keyring_choose_own_key(struct keyring *k, char **ret_why);
 /* Log problems with the certificate and key that section [tls] names. Blocks. */
 void keyring_warn_of_certificate(const struct keyring *k);
 /* During a key rotation, put the new key into the record `r` that is about to be written. Returns

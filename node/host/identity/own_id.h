@@ -64,8 +64,8 @@ struct own_keys {
  * the cluster that this node joins. Blocks until a member has answered, for ever if need be; each
  * new refusal is logged. Returns 0, or a code with *ret_why (to free) if the data directory cannot
  * be read or written. */
-uint32_t own_id_find(struct config *config, struct data_dir *folder, const struct own_keys *keys,
-                     struct joined *ret, char **ret_why);
+[[nodiscard]] uint32_t own_id_find(struct config *config, struct data_dir *folder,
+                                   const struct own_keys *keys, struct joined *ret, char **ret_why);
 
 /* Note that the log exists: if the directory is found empty later, the log was lost. */
 void own_id_note_log(const struct config *config);

@@ -17,7 +17,7 @@
  * node's own id. If Raft has never run here, the stored id is discarded: the node has not voted
  * under it, and `peers` may have been corrected since. Returns 0, or a code with *ret_why (to free)
  * if the directory cannot be written. */
-uint32_t peer_ids_load_from_data_dir(struct config *config, char **ret_why);
+[[nodiscard]] uint32_t peer_ids_load_from_data_dir(struct config *config, char **ret_why);
 /* Get the node id that the configured peer `p` may claim as an initial member; 0: none. The data
  * directory does not know an initial member that has never been up. That member's id is its
  * position in `peers`, while the configuration lists the same names as at the first start. */

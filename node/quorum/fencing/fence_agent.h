@@ -64,8 +64,9 @@ typedef void (*fence_agent_done)(enum fence_outcome outcome, const char *text, v
 /* Start the agent. Returns 0, and done() is called later, from the loop. On an error nothing was
  * started, and done() is not called: ERROR_INVALID_PARAMETER if the protocol cannot carry a
  * parameter, ERROR_FILE_NOT_FOUND or another code if the agent cannot be run. */
-uint32_t fence_agent_start(uv_loop_t *loop, const struct fence_call *call, fence_agent_done done,
-                           void *data, struct fence_agent **ret);
+[[nodiscard]] uint32_t fence_agent_start(uv_loop_t *loop, const struct fence_call *call,
+                                         fence_agent_done done, void *data,
+                                         struct fence_agent **ret);
 /* Kill the agent; done() is not called. `f` is freed once the loop has run. */
 void fence_agent_cancel(struct fence_agent *f);
 

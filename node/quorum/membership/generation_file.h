@@ -47,8 +47,8 @@ enum { GENERATION_RECORDS_MAX = 128 };
 
 /* Open the store. Returns 0, or a code with *ret_why (to free): ERROR_FILE_CORRUPT if the file is
  * damaged, or of another program. */
-uint32_t generation_store_open(const char *data_dir, uint32_t self, struct generation_store **ret,
-                               char **ret_why);
+[[nodiscard]] uint32_t generation_store_open(const char *data_dir, uint32_t self,
+                                             struct generation_store **ret, char **ret_why);
 void generation_store_close(struct generation_store *s); /* NULL is fine. */
 
 /* Get the recorded data directory, start count and log position of node `id`; false: none. */
@@ -67,10 +67,10 @@ uint64_t generation_store_get_bootstrap_id(const struct generation_store *s);
 void generation_store_set_bootstrap_id(struct generation_store *s, uint64_t origin);
 
 /* Wait until all recorded start counts are on disk. Any thread; returns 0 or an error code. */
-uint32_t generation_store_sync(struct generation_store *s);
+[[nodiscard]] uint32_t generation_store_sync(struct generation_store *s);
 
 /* Recreate DATA/marks after it was deleted. Any thread; returns 0 or an error code. */
-uint32_t generation_store_restore(struct generation_store *s);
+[[nodiscard]] uint32_t generation_store_restore(struct generation_store *s);
 
 /* Interval of recreating DATA/marks, which is also done at the first write. The file stores its own
  * birth time, so a mismatch shows that the data directory was copied or restored, even in place. A

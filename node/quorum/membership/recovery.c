@@ -35,7 +35,7 @@ uint32_t recovery_confirm(const char *data_dir, uint32_t epoch, uint32_t highest
     uint32_t code = small_file_write(data_dir, FILE_NAME, text);
 
     if (code != 0) /* The failed write may have left the file. */
-        small_file_remove(data_dir, FILE_NAME);
+        (void)small_file_remove(data_dir, FILE_NAME);
     return code;
 }
 

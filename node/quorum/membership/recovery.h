@@ -55,23 +55,24 @@ struct recovery {
 /* Read whether a recovery is to be done. If so, block for a lease: for `lease_ms`, as in this
  * node's configuration file, or for the longest lease of the old epoch if that is longer. Returns
  * 0, or a code with *ret_why (to free). */
-uint32_t recovery_open(const char *data_dir, struct data_dir *folder, unsigned lease_ms,
-                       struct recovery *ret, char **ret_why);
+[[nodiscard]] uint32_t recovery_open(const char *data_dir, struct data_dir *folder,
+                                     unsigned lease_ms, struct recovery *ret, char **ret_why);
 /* Stage 1: the next start begins `epoch`. `lease_ms` is the longest lease of the cluster as it is.
  * If this returns 0 the confirmation is durable; else nothing will be done. */
-uint32_t recovery_confirm(const char *data_dir, uint32_t epoch, uint32_t highest,
-                          uint32_t lease_ms);
+[[nodiscard]] uint32_t recovery_confirm(const char *data_dir, uint32_t epoch, uint32_t highest,
+                                        uint32_t lease_ms);
 /* Note that entries are about to be cut off that this node has acknowledged. From then on it must
  * not take part until it begins a new epoch. Returns 0 once that is durable, or a code. */
-uint32_t recovery_note_salvage(const struct data_dir *folder);
+[[nodiscard]] uint32_t recovery_note_salvage(const struct data_dir *folder);
 /* End of stage 2, at the last moment before stage 3. Returns as recovery_open(). */
-uint32_t recovery_begin(const struct recovery *r, char **ret_why);
+[[nodiscard]] uint32_t recovery_begin(const struct recovery *r, char **ret_why);
 
 /* This node leads: begin stage 4, if a recovery is to be done. */
 void recovery_on_lead(struct recovery *r, struct relay *relay, uint32_t self);
 /* A command was applied, and the state is now in epoch `reached`: do stages 5 and 6 if that is the
  * new one. Returns 0, or an error code if the folder could not be written. After an error the
  * daemon must not go on. */
-uint32_t recovery_on_command(struct recovery *r, const struct command *cmd, uint32_t reached);
+[[nodiscard]] uint32_t recovery_on_command(struct recovery *r, const struct command *cmd,
+                                           uint32_t reached);
 
 #endif

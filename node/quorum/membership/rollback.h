@@ -147,8 +147,8 @@ void record_cluster_bootstrap_id(struct rollback *m, uint64_t origin);
 /* For Raft's handshake: get this data directory's start count and the summary of its log, borrowed
  * until the next call, and check those of a peer: see refuse_mark() in consensus/consensus.h. */
 const char *describe_data_dir_for_raft(struct rollback *m);
-uint32_t rollback_check_raft_peer(struct rollback *m, uint32_t id, const char *description,
-                                  const char **ret_why);
+[[nodiscard]] uint32_t rollback_check_raft_peer(struct rollback *m, uint32_t id,
+                                                const char *description, const char **ret_why);
 /* Get the reason for refusing node `id` if a data directory other than `disk` is known under this
  * id. Otherwise return NULL. */
 const char *explain_replaced_peer_data_dir(struct rollback *m, uint32_t id, const char *disk);

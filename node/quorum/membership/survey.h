@@ -45,7 +45,7 @@ void survey_add_tiebreaker(struct survey *s, const char *refusal, const char *wa
 /* Check whether this node may recover the cluster. Returns 0 if it may. Otherwise returns a code:
  * *ret_why (borrowed from `s`) gives the reason, and *ret_forcible says whether an operator may
  * force the recovery. */
-uint32_t survey_refusal(struct survey *s, const char **ret_why, bool *ret_forcible);
+[[nodiscard]] uint32_t survey_refusal(struct survey *s, const char **ret_why, bool *ret_forcible);
 /* End of this node's log, for seeing later whether it is still the same. */
 struct consensus_end survey_end(const struct survey *s);
 /* Get the longest lease that a node has in the state at the end of the log. The applied state

@@ -15,8 +15,8 @@ struct type;
  *
  * Only new errors are refused, so stored ones can be corrected one by one. Required properties may
  * also be set one by one, but not removed while the resource runs or should be online. */
-uint32_t check_resource_can_start(const struct cluster *c, const struct command *cmd,
-                                  struct reply *ret);
+[[nodiscard]] uint32_t check_resource_can_start(const struct cluster *c, const struct command *cmd,
+                                                struct reply *ret);
 
 /* Explain why no node can start the resource `r` of type `t`, allocating in `a`; NULL: one can. */
 const char *find_settings_error_preventing_start(const struct type *t, const struct resource *r,

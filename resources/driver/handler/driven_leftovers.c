@@ -53,7 +53,7 @@ static void init_orphaned_resource(struct leftover *l, const char *path, const c
         log_exit(1);
     }
     if (holds_read_request(l->driver.holds_fd, HOLDS_FIRST_ORDER, &encoded))
-        msgpack_read(encoded.data, encoded.len, a, &order);
+        (void)msgpack_read(encoded.data, encoded.len, a, &order);
     bytes_release(&encoded);
     record_old_cgroup_for_cleanup(l->driver.holds_fd, value_text(order, "cgroup"));
     /* The old monitor process's lease is unknown and not renewed, so treat it as expired now. */

@@ -14,9 +14,10 @@ uint64_t driver_write_start_request(int fd, const struct handler_context *c,
  * instruction is the one for the resource's type in `instructions`, or else `preset`,
  * which may be NULL; never that of an earlier call. Returns 0, or an error code if the request is
  * incomplete; the static `*ret_why` then says what is missing. */
-uint32_t driver_write_stop_request(int fd, uint64_t offset, const struct handler_context *c,
-                                   const uint8_t *instructions, size_t len,
-                                   const struct value *preset, const char **ret_why);
+[[nodiscard]] uint32_t driver_write_stop_request(int fd, uint64_t offset,
+                                                 const struct handler_context *c,
+                                                 const uint8_t *instructions, size_t len,
+                                                 const struct value *preset, const char **ret_why);
 
 /* Write a promote, demote or notify request in the stop request's space; false if /run is full. */
 bool driver_write_action_request(int fd, uint64_t offset, const struct copy_terms *terms);

@@ -60,7 +60,7 @@ void start_note_remove(const char *path)
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (unlink(path) == 0)
-        file_sync(parent_of(path, &a));
+        (void)file_sync(parent_of(path, &a));
 }
 
 const struct value *start_note_read(const char *path, struct arena *a)

@@ -288,7 +288,7 @@ int discovery_main(void)
     discover(&s, input, message_begin_map(&answer));
     const struct bytes *encoded = message_bytes(&answer);
 
-    file_write_all(STDOUT_FILENO, encoded->data, encoded->len);
+    (void)file_write_all(STDOUT_FILENO, encoded->data, encoded->len);
     message_release(&answer);
     bytes_release(&s.pids);
     path_lookup_free(s.lookup);

@@ -13,7 +13,7 @@ const struct value *known_list(const char *name, struct arena *a)
     const struct value *all = NULL;
     const char *why;
 
-    json_read(known_programs_json, sizeof known_programs_json, a, &all, &why);
+    (void)json_read(known_programs_json, sizeof known_programs_json, a, &all, &why);
     assert(value_get_array(all, name) != NULL);
     return value_get_array(all, name);
 }

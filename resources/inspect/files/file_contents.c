@@ -49,10 +49,10 @@ void summary_cache_close(struct summary_cache *c)
             uint64_t checksum = digest_bytes(c->used.data, c->used.len);
 
             bytes_append(&c->used, &checksum, sizeof checksum);
-            file_replace(c->path, c->used.data, c->used.len,
-                         (struct file_options){.suffix = ".new",
-                                               .flags = O_NOFOLLOW,
-                                               .durability = FILE_SYNC_NOTHING});
+            (void)file_replace(c->path, c->used.data, c->used.len,
+                               (struct file_options){.suffix = ".new",
+                                                     .flags = O_NOFOLLOW,
+                                                     .durability = FILE_SYNC_NOTHING});
         }
     }
     bytes_release(&c->stored);

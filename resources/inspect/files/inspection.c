@@ -179,7 +179,7 @@ bool inspect_loader_cache(struct inspector *in, const char *path)
     const char *name = strrchr(path, '/');
 
     if (in->loader_cache.len == 0)
-        file_load("/etc/ld.so.cache", O_NONBLOCK, LOADER_CACHE_BYTES_MAX, &in->loader_cache);
+        (void)file_load("/etc/ld.so.cache", O_NONBLOCK, LOADER_CACHE_BYTES_MAX, &in->loader_cache);
     return in->loader_cache.len > 0 &&
            memmem(in->loader_cache.data, in->loader_cache.len, name, strlen(name) + 1) != NULL;
 }

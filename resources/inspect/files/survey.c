@@ -251,7 +251,7 @@ static void answer_request(struct survey *s, uint64_t key, void (*survey)(struct
     summary_cache_close(&cache);
     const struct bytes *encoded = message_bytes(&answer);
 
-    file_write_all(STDOUT_FILENO, encoded->data, encoded->len);
+    (void)file_write_all(STDOUT_FILENO, encoded->data, encoded->len);
     message_release(&answer);
     s->in.a = NULL;
     s->in.cache = NULL;

@@ -118,7 +118,7 @@ static bool is_health_check(pid_t pid)
     char path[32];
 
     snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
-    file_load(path, 0, ENVIRONMENT_BYTES_MAX, &variables);
+    (void)file_load(path, 0, ENVIRONMENT_BYTES_MAX, &variables);
     bool is_check = variables.len > 0 && memmem(variables.data, variables.len, EXEC_CHECK_VARIABLE,
                                                 sizeof EXEC_CHECK_VARIABLE) != NULL;
 

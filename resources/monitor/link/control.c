@@ -37,7 +37,7 @@ static void on_control_answer(uint32_t code, const char *message, const struct v
     if (code != 0)
         answer = control_reply_for_rpc_error(code, message);
     else
-        control_answer_read(result, &answer);
+        (void)control_answer_read(result, &answer);
     sent->done(&answer, sent->data);
     free(sent);
 }

@@ -193,8 +193,9 @@ struct monitor_stop {
     const char *lists; /* As in struct copy_terms. */
 };
 
-uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
-                      const struct monitor_callbacks *callbacks, void *data, struct monitor **ret);
+[[nodiscard]] uint32_t monitor_open(uv_loop_t *loop, const struct monitor_config *config,
+                                    const struct monitor_callbacks *callbacks, void *data,
+                                    struct monitor **ret);
 /* Close the link: the monitor and its resources go on. `m` is freed once the loop has run. */
 void monitor_close(struct monitor *m);
 bool monitor_is_ready(const struct monitor *m);

@@ -102,13 +102,13 @@ extern const struct rpc_limits monitor_rpc_limits;
 /* The order that monitor_order_read() returns borrows from `v`. Its properties are in *ret_bytes,
  * which borrows from `v`, too. ERROR_INVALID_PARAMETER if a member is missing or wrong. */
 void monitor_order_write(const struct monitor_order *order, struct sink *s);
-uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
-                            struct monitor_order *ret);
+[[nodiscard]] uint32_t monitor_order_read(const struct value *v, struct bytes *ret_bytes,
+                                          struct monitor_order *ret);
 
 /* Like monitor_order_write() and monitor_order_read(), for an order to go offline. */
 void monitor_stop_write(const struct monitor_stop *stop, struct sink *s);
-uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes,
-                           struct monitor_stop *ret);
+[[nodiscard]] uint32_t monitor_stop_read(const struct value *v, struct bytes *ret_bytes,
+                                         struct monitor_stop *ret);
 
 /* Write and read the member `suspension` of an order. A missing one is all 0. */
 void monitor_suspension_write(const struct monitor_suspension *terms, struct sink *s);
@@ -116,16 +116,17 @@ struct monitor_suspension monitor_suspension_read(const struct value *order);
 
 void monitor_resource_write(const struct monitor_resource *r, struct sink *s);
 /* Strings borrow from `v`. */
-uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *ret);
+[[nodiscard]] uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *ret);
 
 /* The input that monitor_control_read() returns borrows from `v`. ERROR_INVALID_PARAMETER if a
  * member is missing, wrong or too long. */
 void monitor_control_write(uint64_t id, const struct control *control, struct sink *s);
-uint32_t monitor_control_read(const struct value *v, uint64_t *ret_id, struct control *ret);
+[[nodiscard]] uint32_t monitor_control_read(const struct value *v, uint64_t *ret_id,
+                                            struct control *ret);
 
 /* Write and read the answer to a control, without `refused`. Nodes pass it on in the same form.
  * Text and output borrow from `v`. ERROR_INVALID_DATA if a member is missing, wrong or too long. */
 void control_answer_write(const struct control_answer *answer, struct sink *s);
-uint32_t control_answer_read(const struct value *v, struct control_answer *ret);
+[[nodiscard]] uint32_t control_answer_read(const struct value *v, struct control_answer *ret);
 
 #endif

@@ -33,8 +33,9 @@ struct log_masked {
 };
 
 /* Set f->size to the length of the masked text. Both functions return 0 or an error code. */
-uint32_t log_masked_compute_size(struct log_masked *f);
+[[nodiscard]] uint32_t log_masked_compute_size(struct log_masked *f);
 /* Append at most `most` bytes of the masked log text, from position `from`, to `out`. */
-uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most, struct bytes *out);
+[[nodiscard]] uint32_t log_masked_read(const struct log_masked *f, uint64_t from, size_t most,
+                                       struct bytes *out);
 
 #endif

@@ -103,7 +103,7 @@ static void prepend_rotated_tail(struct log_masked *rotated, struct bytes *text)
     if (log_masked_compute_size(rotated) != 0)
         return;
     uint64_t from = rotated->size > space ? rotated->size - space : 0;
-    log_masked_read(rotated, from, space, &both);
+    (void)log_masked_read(rotated, from, space, &both);
     if (from > 0)
         drop_first_line(&both);
     bytes_append(&both, text->data, text->len);

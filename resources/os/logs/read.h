@@ -28,13 +28,13 @@ struct log_source {
 
 /* Read the last `lines` of the log; *ret_end is the log's length. Text and positions are those
  * after masking secrets (masked.h). Returns 0, also if there is no log yet, or an error code. */
-uint32_t log_read_last_lines(struct log_source *s, unsigned lines, struct bytes *ret,
-                             uint64_t *ret_end);
+[[nodiscard]] uint32_t log_read_last_lines(struct log_source *s, unsigned lines, struct bytes *ret,
+                                           uint64_t *ret_end);
 /* Read the whole lines after position `from`, an earlier *ret_end. Read from the beginning if the
  * log was emptied since. A line longer than LOG_TEXT_BYTES_MAX comes in pieces of whole
  * characters. */
-uint32_t log_read_lines_after(struct log_source *s, uint64_t from, struct bytes *ret,
-                              uint64_t *ret_end);
+[[nodiscard]] uint32_t log_read_lines_after(struct log_source *s, uint64_t from, struct bytes *ret,
+                                            uint64_t *ret_end);
 /* Write U+FFFD for each byte that is not part of valid UTF-8, and for each NUL: services may write
  * any bytes, but clients read a text only up to a NUL. Remove colour codes. */
 void log_text_clean(struct bytes *text);

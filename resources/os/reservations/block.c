@@ -21,7 +21,7 @@ const char *block_attribute(const char *directory, const char *name, struct aren
 {
     char line[512];
 
-    file_read_line(arena_printf(a, "%s/%s", directory, name), line, sizeof line);
+    (void)file_read_line(arena_printf(a, "%s/%s", directory, name), line, sizeof line);
     return arena_strdup(a, line);
 }
 

@@ -89,7 +89,8 @@ void copy_write_cache_to_all_paths(const char *directory, struct arena *a)
         const char *disk = *block_list_dir(*path, "device/scsi_disk", a);
 
         if (disk != NULL && !block_has_write_cache(*path, a))
-            file_write_setting(arena_printf(a, "%s/cache_type", disk), "temporary write back");
+            (void)file_write_setting(arena_printf(a, "%s/cache_type", disk),
+                                     "temporary write back");
     }
 }
 

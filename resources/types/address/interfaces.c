@@ -56,7 +56,7 @@ static int read_ipv4_setting(const char *interface, const char *name)
     char path[128];
 
     snprintf(path, sizeof path, "/proc/sys/net/ipv4/conf/%s/%s", interface, name);
-    file_load(path, 0, sizeof path, &text);
+    (void)file_load(path, 0, sizeof path, &text);
     bytes_append(&text, "", 1);
     return text.len > 1 ? (int)strtol((const char *)text.data, NULL, 10) : -1;
 }

@@ -28,14 +28,14 @@ static void on_container_output(struct bytes *arrived, void *data)
     size_t used = f->facts->has_terminal ? arrived->len : 0;
 
     clock_gettime(CLOCK_REALTIME, &f->since);
-    file_write_all(STDERR_FILENO, arrived->data, used);
+    (void)file_write_all(STDERR_FILENO, arrived->data, used);
     while (arrived->len - used >= FRAME_HEAD_BYTES) {
         const uint8_t *head = arrived->data + used;
         size_t len = (size_t)big_endian(head + 4, 4);
 
         if (arrived->len - used - FRAME_HEAD_BYTES < len)
             break;
-        file_write_all(STDERR_FILENO, head + FRAME_HEAD_BYTES, len);
+        (void)file_write_all(STDERR_FILENO, head + FRAME_HEAD_BYTES, len);
         used += FRAME_HEAD_BYTES + len;
     }
     bytes_consume(arrived, used);

@@ -150,7 +150,7 @@ struct cluster_view attributes_get_view(struct arena *a)
     for (char *rest = arena_strdup(a, names); rest != NULL;) {
         deletion.key.name = strsep(&rest, "\n");
         if (cluster_view_attribute(&v, deletion.key) != NULL)
-            commit_attribute_change(&deletion, a, &why);
+            (void)commit_attribute_change(&deletion, a, &why);
     }
     /* Forget the deleted attributes if the lease is valid, or their new values get deleted too. */
     if (cluster_view_lease_end_ms() == 0)

@@ -90,8 +90,8 @@ static void cache_view(enum view_extent extent, const struct value *answer, stru
     if (path == NULL)
         return;
     sink_value(message_begin(&m), answer);
-    file_replace(path, m.bytes.data, m.bytes.len,
-                 (struct file_options){.durability = FILE_SYNC_NOTHING});
+    (void)file_replace(path, m.bytes.data, m.bytes.len,
+                       (struct file_options){.durability = FILE_SYNC_NOTHING});
     message_release(&m);
 }
 

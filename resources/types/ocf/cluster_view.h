@@ -58,7 +58,7 @@ struct attribute_change {
 /* Commit an attribute change, retrying across elections and daemon restarts. Returns 0, or a code
  * with *ret_why. After ERROR_TIMEOUT the change may or may not be committed: the lease has expired,
  * or a resource other than a clone instance has waited for half of its action's timeout. */
-uint32_t commit_attribute_change(const struct attribute_change *change, struct arena *a,
-                                 const char **ret_why);
+[[nodiscard]] uint32_t commit_attribute_change(const struct attribute_change *change,
+                                               struct arena *a, const char **ret_why);
 
 #endif

@@ -395,7 +395,7 @@ static void report_manual_promotion(struct driver *d)
         driver_log("the cluster may not know that this copy was promoted manually: %s. Mark the "
                    "last primary as outdated",
                    why);
-    commit_attribute_change(&(struct attribute_change){.key = key}, &d->call, &why);
+    (void)commit_attribute_change(&(struct attribute_change){.key = key}, &d->call, &why);
 }
 
 static enum driver_outcome demote_if_promoted_manually(struct action_result found)

@@ -129,7 +129,7 @@ const char *metadata_load(const struct agent *agent, bool may_be_old, struct are
     if (path != NULL) {
         const char *entry = arena_printf(a, "%s%s", identity, xml);
 
-        file_replace(path, entry, strlen(entry), (struct file_options){0});
+        (void)file_replace(path, entry, strlen(entry), (struct file_options){0});
     }
     return NULL;
 }

@@ -28,7 +28,7 @@ static const char *warning_path(const char *kind, struct arena *a)
 static void save_warning(const char *path, const char *text, bool keep_existing)
 {
     if (path[0] != '\0')
-        file_replace(
+        (void)file_replace(
             path, text, strlen(text),
             (struct file_options){.keep_existing = keep_existing, .durability = FILE_SYNC_NOTHING});
 }

@@ -276,7 +276,7 @@ const char *directory_inspect_database(struct instance *in)
                              "Holdfast clones the primary",
                              in->data, tool_error_line(in, control));
     found.timeline = found.wal_timeline = controldata_timeline(control);
-    file_read_number(data_path(in, LINEAGE_FILE), &found.lineage);
+    (void)file_read_number(data_path(in, LINEAGE_FILE), &found.lineage);
     in->database = found;
     directory_refresh_state(in);
     return NULL;

@@ -280,8 +280,8 @@ void server_signal_by_title(struct instance *in, const char *title, const char *
     for (size_t i = 0; i < tree.count; i++) {
         char found[256];
 
-        file_read_prefix(instance_text(in, "/proc/%d/cmdline", tree.processes[i].pid), found,
-                         sizeof found);
+        (void)file_read_prefix(instance_text(in, "/proc/%d/cmdline", tree.processes[i].pid), found,
+                               sizeof found);
         if (strstr(found, title) != NULL && (except == NULL || strstr(found, except) == NULL))
             server_signal_child(tree.processes[i].pid, signal_number);
     }
@@ -319,7 +319,7 @@ static uint64_t read_proc_counter(struct instance *in, pid_t pid, const char *fi
 {
     char line[128] = "";
 
-    file_find_line(instance_text(in, "/proc/%d/%s", pid, file), prefix, line, sizeof line);
+    (void)file_find_line(instance_text(in, "/proc/%d/%s", pid, file), prefix, line, sizeof line);
     return strtoull(line, NULL, 10);
 }
 
@@ -353,7 +353,7 @@ static uint64_t read_server_progress_counter(struct instance *in)
         pid_t pid = tree.processes[i].pid;
         char title[256];
 
-        file_read_prefix(instance_text(in, "/proc/%d/cmdline", pid), title, sizeof title);
+        (void)file_read_prefix(instance_text(in, "/proc/%d/cmdline", pid), title, sizeof title);
         /* Streaming counts as progress: a healthy standby refuses logins while its primary has a
          * transaction with many savepoints. A receiver that gets no WAL exits within milliseconds,
          * and is started again, so only one that has lasted counts. */

@@ -53,7 +53,7 @@ struct xml *stamp_take(const char *path, struct arena *a)
 /* QEMU syncs only an image's data. A power cut must not take back the time in its stamp. */
 struct xml *stamp_take_durably(const char *path, struct arena *a)
 {
-    file_sync(path);
+    (void)file_sync(path);
     return stamp_take(path, a);
 }
 

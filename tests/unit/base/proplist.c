@@ -66,7 +66,7 @@ Test(proplist, every_truncation_is_refused)
 
     expect_every_prefix_refused(example_vm, sizeof example_vm);
     expect_every_prefix_refused(example_two, sizeof example_two);
-    proplist_convert(example_two, sizeof example_two, PROPLIST_UTF16, PROPLIST_WCHAR, &wide);
+    (void)proplist_convert(example_two, sizeof example_two, PROPLIST_UTF16, PROPLIST_WCHAR, &wide);
     for (size_t cut = 1; cut < wide.len; cut++)
         cr_assert_neq(proplist_check(wide.data, cut, PROPLIST_WCHAR), 0, "%zu", cut);
     bytes_release(&wide);
@@ -113,8 +113,8 @@ static size_t read_all(const uint8_t *data, size_t len, enum proplist_width widt
             const char *text;
             const char *const *texts;
             size_t count;
-            proplist_value_sz(&value, &arena, &text);
-            proplist_value_multi_sz(&value, &arena, &texts, &count);
+            (void)proplist_value_sz(&value, &arena, &text);
+            (void)proplist_value_multi_sz(&value, &arena, &texts, &count);
             values++;
         }
     }

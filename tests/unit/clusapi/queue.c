@@ -25,7 +25,7 @@ static struct taken take(struct queue *q)
 {
     struct taken t = {0};
 
-    queue_take(q, 0, taken_fill, &t);
+    (void)queue_take(q, 0, taken_fill, &t);
     return t;
 }
 

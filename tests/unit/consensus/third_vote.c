@@ -42,7 +42,7 @@ static struct third_voter third_voter_of(const struct node *n)
 static void add_spare(struct world *w, uint64_t random)
 {
     for (struct node *n; third_voter_of(n = settled_leader(w)).id == 0; world_step(w))
-        consensus_add_third_voter(n->consensus, random, "token");
+        (void)consensus_add_third_voter(n->consensus, random, "token");
 }
 
 static uint64_t seat(struct world *w, uint64_t random)
@@ -51,14 +51,14 @@ static uint64_t seat(struct world *w, uint64_t random)
 
     add_spare(w, random);
     for (; !third_voter_of(n = settled_leader(w)).votes; world_step(w))
-        consensus_promote_third_voter(n->consensus);
+        (void)consensus_promote_third_voter(n->consensus);
     return third_voter_of(n).id;
 }
 
 static void unseat(struct world *w)
 {
     for (struct node *n; third_voter_of(n = settled_leader(w)).id != 0; world_step(w))
-        consensus_remove_third_voter(n->consensus);
+        (void)consensus_remove_third_voter(n->consensus);
 }
 
 static void open_two(struct world *w)

@@ -57,7 +57,7 @@ static void join_ends(void)
 
 static void *send_many_bytes_and_close(void *data)
 {
-    file_write_all(ends[TUNNEL_DIALS].client, data, MANY_BYTES);
+    (void)file_write_all(ends[TUNNEL_DIALS].client, data, MANY_BYTES);
     close(ends[TUNNEL_DIALS].client);
     return NULL;
 }

@@ -57,7 +57,7 @@ static void setup(void)
 static void teardown(void)
 {
     address_book_close(book);
-    small_file_remove(dir, "addresses");
+    (void)small_file_remove(dir, "addresses");
     rmdir(dir);
     care_teardown(&t);
 }

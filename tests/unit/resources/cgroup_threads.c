@@ -25,7 +25,7 @@ Test(cgroup_threads, only_a_kernel_thread_may_stay_unfrozen, .timeout = 60)
     char dir[] = "/tmp/holdfast-threads-XXXXXX", text[64] = "", *own;
     struct arena a = {0};
 
-    file_read_prefix("/proc/2/wchan", text, sizeof text);
+    (void)file_read_prefix("/proc/2/wchan", text, sizeof text);
     if (strcmp(text, "kthreadd") != 0 || (own = cgroup_own()) == NULL) {
         cr_skip_test("needs cgroups of version 2, and kernel threads in /proc");
         return;

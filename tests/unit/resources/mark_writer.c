@@ -80,7 +80,7 @@ static void teardown(void)
     mark_writer_close(writer);
     close(lock);
     unlink(lock_path);
-    reset_mark_clear(dir);
+    (void)reset_mark_clear(dir);
     cr_assert_eq(rmdir(dir), 0);
 }
 

@@ -84,7 +84,7 @@ Test(watchdog, arming_again_does_not_feed_it)
     cr_assert_eq(watchdog_arm(&d.watchdog), 0);
     cr_assert_eq(device_read(&d, text, &open), 0);
     cr_assert(open);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }
 
@@ -223,7 +223,7 @@ Test(watchdog, one_that_is_held_can_be_armed)
     cr_assert_eq(watchdog_arm(&d.watchdog), 0);
     cr_assert_eq(device_read(&d, text, &open), 0);
     cr_assert(open);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }
 
@@ -252,7 +252,7 @@ Test(watchdog, one_that_is_held_does_not_begin_to_count_when_it_is_too_late)
     seconds = 1; /* What it makes of that is. */
     cr_assert_eq(hold(&d, &seconds, 60, latest_ms), 0);
     cr_assert_eq(seconds, 4);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }
 
@@ -272,7 +272,7 @@ Test(watchdog, one_that_takes_too_long_a_time_keeps_that_which_it_had)
     cr_assert_eq(seconds, 4, "that is what it would take");
     cr_assert_eq(device_timeout_s, 60);
     cr_assert(d.watchdog.held);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }
 
@@ -295,7 +295,7 @@ Test(watchdog, one_that_is_held_is_not_armed_later_than_it_counts)
     cr_assert_eq(device_read(&d, text, &open), 0);
     cr_assert(open);
     cr_assert_eq(device_sets, sets);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }
 
@@ -376,7 +376,7 @@ Test(watchdog, the_shortest_time_that_the_driver_does_not_refuse_is_found)
     strict_setup(&d, "Software Watchdog", 3, 614);
     cr_assert_eq(watchdog_arm(&d.watchdog), 0);
     cr_assert_eq(device_timeout_s, 3);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }
 
@@ -391,7 +391,7 @@ Test(watchdog, one_that_is_held_gets_the_next_time_that_the_driver_takes)
     cr_assert_eq(device_timeout_s, 5);
     cr_assert_eq(watchdog_arm(&d.watchdog), 0);
     cr_assert_eq(device_timeout_s, 5);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     seconds = 4;
     device_timeout_s = 30;
     cr_assert_eq(hold(&d, &seconds, 4, UINT64_MAX), ERROR_INVALID_STATE);
@@ -409,7 +409,7 @@ Test(watchdog, one_that_refuses_a_long_time_is_held_with_a_shorter_one)
     cr_assert_eq(hold(&d, &seconds, 25, UINT64_MAX), 0);
     cr_assert_eq(seconds, 5);
     cr_assert_eq(device_timeout_s, 5);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }
 
@@ -426,6 +426,6 @@ Test(watchdog, a_timer_that_runs_out_twice_has_half_the_time)
     cr_assert_eq(watchdog_feed(&d.watchdog, latest_ms), ERROR_INVALID_STATE);
     cr_assert_eq(watchdog_arm(&d.watchdog), 0);
     cr_assert_eq(device_timeout_s, 3);
-    watchdog_disarm(&d.watchdog);
+    (void)watchdog_disarm(&d.watchdog);
     device_teardown(&d);
 }

@@ -19,12 +19,12 @@ struct record_file {
 };
 
 /* Returns 0, ERROR_FILE_NOT_FOUND, ERROR_FILE_CORRUPT, or the code of a failed read. */
-uint32_t record_file_read(const char *data_dir, struct record_file *ret);
+[[nodiscard]] uint32_t record_file_read(const char *data_dir, struct record_file *ret);
 /* Write the whole file. Once this returns 0 it is durable. After an error, the disk has the former
  * file or the new one. */
-uint32_t record_file_create(const char *data_dir, const struct record_file *file);
+[[nodiscard]] uint32_t record_file_create(const char *data_dir, const struct record_file *file);
 /* Like record_file_create(), for a file whose setting has not changed. */
-uint32_t record_file_update(const char *data_dir, const struct record_file *file);
-uint32_t record_file_remove(const char *data_dir);
+[[nodiscard]] uint32_t record_file_update(const char *data_dir, const struct record_file *file);
+[[nodiscard]] uint32_t record_file_remove(const char *data_dir);
 
 #endif

@@ -35,8 +35,8 @@ struct tiebreaker_config { /* All pointers are borrowed. */
 };
 
 /* Read this node's record; blocks. Returns 0, or a code with *ret_why (to free). */
-uint32_t tiebreaker_open(const struct tiebreaker_config *config, struct tiebreaker **ret,
-                         char **ret_why);
+[[nodiscard]] uint32_t tiebreaker_open(const struct tiebreaker_config *config,
+                                       struct tiebreaker **ret, char **ret_why);
 /* Call this before the rollback check begins, since a winner needs no confirmation of its start. */
 void tiebreaker_start(struct tiebreaker *t, struct consensus *consensus);
 void tiebreaker_close(struct tiebreaker *t);

@@ -123,7 +123,7 @@ int drbd_clients_block(const char *path)
     int error = tcp_sockets_walk(true, collect_server_socket, &sockets);
     const struct tcp_socket *s;
 
-    file_load(path, 0, FILE_BYTES_MAX, &list);
+    (void)file_load(path, 0, FILE_BYTES_MAX, &list);
     for (size_t i = 0; error == 0 && (s = socket_at(&sockets, i)) != NULL; i++) {
         if (s->is_listener)
             continue;
@@ -179,6 +179,6 @@ const char *drbd_clients_unblock(const char *path, struct arena *a)
     if (kept.len == 0)
         unlink(path);
     else if (kept.len < list.len)
-        file_replace(path, kept.data, kept.len, (struct file_options){0});
+        (void)file_replace(path, kept.data, kept.len, (struct file_options){0});
     return warning;
 }

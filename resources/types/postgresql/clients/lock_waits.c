@@ -70,7 +70,7 @@ static void read_process_file(struct instance *in, pid_t pid, const char *name, 
                               size_t size)
 {
     ret[0] = '\0';
-    file_read_prefix(instance_text(in, "/proc/%d/%s", pid, name), ret, size);
+    (void)file_read_prefix(instance_text(in, "/proc/%d/%s", pid, name), ret, size);
     for (size_t len = strlen(ret); len > 0 && ret[len - 1] == ' ';)
         ret[--len] = '\0';
 }
@@ -87,7 +87,7 @@ static uint64_t measure_stuck_ms(struct instance *in, pid_t pid, const struct st
     struct stuck_process p = {.pid = pid, .since_ms = clock_boot_ms()};
     char state[64] = "";
 
-    file_find_line(instance_text(in, "/proc/%d/status", pid), "State:", state, sizeof state);
+    (void)file_find_line(instance_text(in, "/proc/%d/status", pid), "State:", state, sizeof state);
     if (now->count == STUCK_MAX || strspn(state + strspn(state, " \t"), "DTt") == 0)
         return 0;
     read_process_file(in, pid, "schedstat", p.schedule, sizeof p.schedule);

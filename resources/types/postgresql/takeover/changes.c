@@ -314,7 +314,7 @@ static const char *list_lost_variables(struct instance *in, pid_t pid)
     [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
     const char *lost = "";
 
-    file_load(instance_text(in, "/proc/%d/environ", pid), 0, ENVIRONMENT_BYTES_MAX, &all);
+    (void)file_load(instance_text(in, "/proc/%d/environ", pid), 0, ENVIRONMENT_BYTES_MAX, &all);
     bytes_append(&all, "", 1);
     for (size_t at = 0; at < all.len; at += strlen((char *)all.data + at) + 1) {
         const char *item = (char *)all.data + at;

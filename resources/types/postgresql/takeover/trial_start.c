@@ -34,8 +34,8 @@ static const char *trial_path(struct instance *in, const char *name)
 
 static void write_trial_file(struct instance *in, const char *name, const void *data, size_t len)
 {
-    file_replace(trial_path(in, name), data, len,
-                 (struct file_options){.suffix = ".new", .durability = FILE_SYNC_NOTHING});
+    (void)file_replace(trial_path(in, name), data, len,
+                       (struct file_options){.suffix = ".new", .durability = FILE_SYNC_NOTHING});
 }
 
 bool trial_open(struct instance *in)

@@ -102,7 +102,7 @@ static bool write_drop_in(struct driver *d, const char *job, const struct step *
     const char *dir = arena_printf(&d->call, RUNTIME_UNITS "/%s.d", s->unit.id);
     char before[DROP_IN_BYTES_MAX];
 
-    file_read_prefix(path, before, sizeof before);
+    (void)file_read_prefix(path, before, sizeof before);
     const char *text = format_drop_in(d, job, s, before);
     *must_reload |= strcmp(before, text) != 0 || find_loaded_drop_in(&s->unit) == NULL;
     return (mkdir(dir, 0755) == 0 || errno == EEXIST) && runtime_file_write(path, text, &d->call);
