@@ -45,7 +45,7 @@
 #define PROPLIST_DEPTH_MAX 4 /* Lists inside lists, the outermost included. */
 
 /* The syntaxes that a property's value may have: CLUSPROP_SYNTAX_LIST_VALUE_*. */
-enum proplist_syntax {
+enum proplist_syntax : uint32_t {
     PROPLIST_BINARY = 0x00010001,
     PROPLIST_DWORD = 0x00010002,
     PROPLIST_SZ = 0x00010003,
@@ -76,7 +76,7 @@ struct proplist {
 };
 
 struct proplist_value {
-    uint32_t syntax; /* A value of enum proplist_syntax. */
+    enum proplist_syntax syntax;
     uint32_t len;
     const uint8_t *data; /* Not aligned; texts with their NULs. */
     enum proplist_width width;

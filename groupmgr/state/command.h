@@ -53,10 +53,11 @@ enum node_pause_flags {
     NODE_PAUSE_NO_RETURN = GROUP_MOVE_NO_RETURN,
     NODE_PAUSE_SKIP_CHECK = GROUP_MOVE_SKIP_CHECK,
 };
-enum node_resume_type { /* CLUSTER_NODE_RESUME_FAILBACK_TYPE. */
-                        NODE_RESUME_NO_FAILBACK = 0,
-                        NODE_RESUME_FAILBACK_NOW = 1,
-                        NODE_RESUME_FAILBACK_PER_POLICY = 2,
+/* CLUSTER_NODE_RESUME_FAILBACK_TYPE. */
+enum node_resume_type : uint32_t {
+    NODE_RESUME_NO_FAILBACK = 0,
+    NODE_RESUME_FAILBACK_NOW = 1,
+    NODE_RESUME_FAILBACK_PER_POLICY = 2,
 };
 enum node_evict_flags {
     NODE_EVICT_FORCE = 0x1,
@@ -67,9 +68,9 @@ enum node_up_flags { NODE_UP_WITNESS = 0x1 }; /* A witness votes and owns no gro
  * down gives up its data folder in the same command, as by NODE_EVICT_REPLACE. */
 enum node_join_flags { NODE_JOIN_REPLACE = 0x2 };
 /* What GROUP_SET and RESOURCE_SET do to the wanted state: see persistent.h. */
-enum persistent_change { PERSISTENT_KEEP, PERSISTENT_OFFLINE, PERSISTENT_ONLINE };
+enum persistent_change : uint32_t { PERSISTENT_KEEP, PERSISTENT_OFFLINE, PERSISTENT_ONLINE };
 /* The purpose of a new lock: to keep its resource running or stopped. */
-enum lock_keep { LOCK_KEEP_UNSAID, LOCK_KEEP_RUNNING, LOCK_KEEP_STOPPED };
+enum lock_keep : uint32_t { LOCK_KEEP_UNSAID, LOCK_KEEP_RUNNING, LOCK_KEEP_STOPPED };
 
 /* DISK_LOCK takes or renews the lock for DISK_LOCK_MS, unless it has the flag END. */
 enum disk_lock_flags {
@@ -81,12 +82,12 @@ enum disk_lock_flags {
     DISK_LOCK_FLAGS_ALL = 0x1F,
 };
 enum { DISK_LOCK_MS = 60 * 1000 };
-enum fence_action {
+enum fence_action : uint32_t {
     FENCE_AS_CONFIGURED = 0,
     FENCE_TURN_OFF = 1,
     FENCE_REBOOT = 2, /* Off, and on again. */
 };
-enum fence_result {
+enum fence_result : uint32_t {
     FENCE_RESULT_OFF = 1, /* Each device of the level has said that the node is off. */
     FENCE_RESULT_LEVEL_FAILED,
     FENCE_RESULT_FAILED, /* The last level has failed, too. */
@@ -246,7 +247,7 @@ struct command {
             /* RESOURCE_CREATE, RESOURCE_SET, since TYPES_LEVEL: a description of the resource's
              * type, for the state to keep. */
             struct blob described;
-            uint32_t persistent; /* GROUP_SET, RESOURCE_SET: enum persistent_change. */
+            enum persistent_change persistent; /* GROUP_SET, RESOURCE_SET. */
         } settings;
         struct { /* GROUP_ONLINE, _OFFLINE, _MOVE, _CANCEL, RESOURCE_ONLINE, _OFFLINE, _RESTART. */
             const char *target; /* Node; NULL: placement chooses, or the owner stays. */
@@ -258,7 +259,7 @@ struct command {
         } rename;
         struct { /* RESOURCE_DEPEND, RESOURCE_UNDEPEND, GROUP_DEPEND, GROUP_UNDEPEND. */
             const char *provider;
-            uint32_t kind; /* GROUP_DEPEND: enum group_dependency_kind. */
+            enum group_dependency_kind kind; /* GROUP_DEPEND. */
         } depend;
         struct {                    /* RESOURCE_DEPENDENCIES. */
             const char *expression; /* "([a] and [b]) or [c]"; NULL, "": none. */
@@ -282,7 +283,7 @@ struct command {
              * caller needs no permission. */
             bool by_service;
             /* The following fields need LOCK_PURPOSE_LEVEL: locks.h. */
-            uint32_t keep;     /* enum lock_keep, of a new lock. */
+            enum lock_keep keep; /* Of a new lock. */
             bool needs_unlock; /* Of a new lock: its expiry must not let the resource start. */
             bool failed;       /* Of an unlock: the work under the lock has failed. */
         } lock;
@@ -314,7 +315,7 @@ struct command {
             uint32_t flags;     /* enum node_pause_flags. */
         } pause;
         struct {               /* NODE_RESUME. */
-            uint32_t failback; /* enum node_resume_type. */
+            enum node_resume_type failback;
         } resume;
         struct {            /* NODE_EVICT. */
             uint32_t flags; /* enum node_evict_flags. */
@@ -414,14 +415,14 @@ struct command {
         } report;
 
         struct {             /* ACCESS_SET: `name` is that of a struct access_entry. */
-            uint32_t change; /* enum access_change. */
+            enum access_change change;
             uint32_t role;   /* ACCESS_CREATE_TOKEN: enum access, */
             struct key_id digest; /* and the token's digest. */
             struct name_list operated; /* With the access to read: the groups to operate. */
         } access;
         struct { /* INVITATION_CREATE: `name` is the guest's. INVITATION_REVOKE: only `id`. */
             struct invitation_id id;
-            uint32_t role;    /* enum invitation_role. */
+            enum invitation_role role;
             uint32_t valid_s; /* 0: INVITATION_VALID_S. */
             struct invitation_secrets secrets;
             struct name_list operated; /* With INVITE_READER: the groups to operate. */
@@ -467,7 +468,7 @@ struct command {
             struct name_list devices; /* None: no such level. */
         } fence_level;
         struct {             /* FENCE_NODE. */
-            uint32_t action; /* enum fence_action. */
+            enum fence_action action;
             uint32_t node;   /* Node id; unused if a client gives `name`. */
             uint64_t incarnation;
             uint64_t renewed_seq;
@@ -482,7 +483,7 @@ struct command {
             uint32_t node;
             uint64_t incarnation;
             uint64_t attempt; /* The attempt that has ended. */
-            uint32_t result;  /* enum fence_result. */
+            enum fence_result result;
             const char *text;
         } fence_result;
     };

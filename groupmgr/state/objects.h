@@ -101,7 +101,7 @@ struct settings {
     uint32_t ignore_persistent_state; /* IgnorePersistentStateOnStartup */
     uint32_t utc_offset_min;          /* UtcOffset, signed; for failback windows. */
     uint32_t fencing_required;        /* FencingRequired, for every node. */
-    uint32_t join_secret;             /* JoinSecret: enum join_secret. */
+    enum join_secret join_secret;     /* JoinSecret. */
     uint32_t link_probe_ms;           /* LinkProbeInterval */
     struct strings networks;          /* ClusterNetworks: subnets. */
 };
@@ -251,7 +251,7 @@ struct operation {
     const struct authorship *by; /* The client whose command led to it; NULL: none. */
 };
 
-enum group_dependency_kind {
+enum group_dependency_kind : uint32_t {
     GROUP_DEPENDENCY_NONE,
     GROUP_DEPENDENCY_ANY_NODE,
     GROUP_DEPENDENCY_SAME_NODE,
@@ -400,7 +400,7 @@ struct resource_lock {
     enum lock_abandonment abandoned;
 };
 
-enum lease_loss_action {
+enum lease_loss_action : uint32_t {
     LEASE_LOSS_AUTO,
     LEASE_LOSS_SUSPEND,
     LEASE_LOSS_STOP,
@@ -469,7 +469,7 @@ struct resource {
     uint32_t is_alive_ms;
     uint32_t terminate_budget_ms; /* Time beyond the node's lease to end the resource. */
     uint32_t self_fencing;        /* Runs only on a node that can reset itself. */
-    uint32_t lease_loss_action;   /* enum lease_loss_action */
+    enum lease_loss_action lease_loss_action;
     uint32_t suspend_timeout_ms;
     uint32_t unmanaged_action;    /* enum unmanaged_action */
     struct strings same_files;    /* SameFiles: absolute paths. */

@@ -37,7 +37,7 @@ enum {
 enum access { ACCESS_NONE, ACCESS_READ, ACCESS_OPERATE, ACCESS_FULL };
 
 /* Values of the cluster property JoinSecret: when a node may join with the cluster secret. */
-enum join_secret { JOIN_SECRET_FOUNDING, JOIN_SECRET_ALWAYS };
+enum join_secret : uint32_t { JOIN_SECRET_FOUNDING, JOIN_SECRET_ALWAYS };
 
 /* ---------------------------------------------------- identities of callers */
 
@@ -136,7 +136,7 @@ struct access_entry {
 
 /* Changes to an access list entry. A grant sets the level, up or down, but is refused for a denied
  * name. Only ACCESS_UNDENY, which keeps the grant and key, and ACCESS_REMOVE lift a denial. */
-enum access_change {
+enum access_change : uint32_t {
     ACCESS_GRANT_READ = 1,
     ACCESS_GRANT_FULL,
     ACCESS_DENY,
@@ -182,7 +182,12 @@ const struct node_keys *cluster_next_node_keys(const struct cluster *c,
 
 /* -------------------------------------------------------------- invitations */
 
-enum invitation_role { INVITE_NODE = 1, INVITE_READER, INVITE_ADMINISTRATOR, INVITE_OPERATOR };
+enum invitation_role : uint32_t {
+    INVITE_NODE = 1,
+    INVITE_READER,
+    INVITE_ADMINISTRATOR,
+    INVITE_OPERATOR
+};
 
 struct invitation_id {
     uint8_t bytes[16]; /* All zero: no invitation. */

@@ -23,7 +23,11 @@ enum interface_state {
     INTERFACE_UNREACHABLE,
     INTERFACE_UP
 };
-enum network_role { NETWORK_ROLE_NONE = 0, NETWORK_ROLE_CLUSTER = 1, NETWORK_ROLE_ALL = 3 };
+enum network_role : uint32_t {
+    NETWORK_ROLE_NONE = 0,
+    NETWORK_ROLE_CLUSTER = 1,
+    NETWORK_ROLE_ALL = 3
+};
 const char *network_state_name(enum network_state s);     /* "Down" */
 const char *interface_state_name(enum interface_state s); /* "Failed" */
 
@@ -112,7 +116,7 @@ struct network {
     unsigned interface_count;
     /* Common properties. */
     char *description;
-    uint32_t role; /* enum network_role. */
+    enum network_role role;
 };
 
 /* Find a network or interface by name (ignoring case) or GUID; NULL if there is none. */

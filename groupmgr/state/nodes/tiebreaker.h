@@ -9,7 +9,7 @@
 struct cluster;
 
 /* These numbers are stored. */
-enum tiebreaker_kind {
+enum tiebreaker_kind : uint32_t {
     TIEBREAKER_NONE = 0,
     TIEBREAKER_SHARE = 1,
     TIEBREAKER_BUCKET = 2,
@@ -34,7 +34,7 @@ struct tiebreaker_setting {
 
 /* A setting that has not been validated. A text that does not apply is NULL or "". */
 struct tiebreaker_texts {
-    uint32_t kind; /* enum tiebreaker_kind. */
+    enum tiebreaker_kind kind;
     const char *token, *location, *key, *region;
 };
 

@@ -28,7 +28,7 @@
 enum { HOLDS_MAX = 8, HOLD_PATH_BYTES = 960 };
 
 /* The kinds of cleanup records, in the order in which they are undone. */
-enum hold_kind {
+enum hold_kind : uint32_t {
     HOLD_NONE,
     HOLD_PERMIT,  /* A file that another daemon needs to start the service: it is removed. */
     HOLD_PROCESS, /* A process that another daemon has started: it is killed. */
@@ -45,7 +45,7 @@ enum hold_kind {
 };
 
 struct hold {
-    uint32_t kind; /* enum hold_kind */
+    enum hold_kind kind;
     union {
         struct {
             int32_t pid;

@@ -8,7 +8,7 @@
 #include "base/value.h"
 
 /* The numbers of the enums in this file travel between nodes. Only add to them. */
-enum path_kind {
+enum path_kind : uint32_t {
     PATH_UNKNOWN, /* The path was not examined: it may be on the group's storage. */
     PATH_MISSING,
     PATH_FILE,
@@ -35,7 +35,7 @@ enum supply { SUPPLY_ENOUGH, SUPPLY_LOW, SUPPLY_NONE };
 /* The facts of a path on one node. Of a missing directory to write in, `allowed`, the mount and the
  * supplies are those of the nearest directory above it. */
 struct path_facts {
-    uint32_t kind;   /* enum path_kind */
+    enum path_kind kind;
     uint32_t traits; /* enum path_trait */
     /* The path without links. If it is missing or broken: the topmost path that is. */
     const char *real;
@@ -52,7 +52,7 @@ struct path_facts {
     const char *entries;    /* With USE_INCLUDES: the names of its files, each before a slash. */
 };
 
-enum path_role {
+enum path_role : uint32_t {
     ROLE_INPUT,            /* The service reads, runs, lists or names it. */
     ROLE_LINK,             /* A symbolic link that leads to an input. */
     ROLE_OUTPUT_DIRECTORY, /* The service writes or works in it. */
@@ -76,8 +76,8 @@ enum path_use {
 
 struct described_path {
     const char *path;
-    uint32_t role;    /* enum path_role */
-    uint32_t use;     /* enum path_use */
+    enum path_role role;
+    uint32_t use;     /* Bits of enum path_use. */
     uint32_t account; /* An index of `accounts`. */
     /* With USE_INCLUDES: the suffixes of the files that are read, or with USE_ANY_SUFFIX of those
      * that are not. Each stands before a slash. */
@@ -97,14 +97,14 @@ struct described_account {
     const char *owned_storage; /* A mount point of the group at which it owns files, or "". */
 };
 
-enum listen_state { LISTEN_POSSIBLE, LISTEN_PORT_TAKEN, LISTEN_NO_ADDRESS };
+enum listen_state : uint32_t { LISTEN_POSSIBLE, LISTEN_PORT_TAKEN, LISTEN_NO_ADDRESS };
 
 struct described_port {
     uint32_t is_udp, number;
     const char *address;
     uint32_t is_configured; /* The service's settings name `address`, which does not float. */
     const char *named_in;   /* With `is_configured`: the file that does, or "" for the command. */
-    uint32_t state;         /* enum listen_state */
+    enum listen_state state;
 };
 
 /* A host name that the service's settings mention. */
