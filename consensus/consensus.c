@@ -5,14 +5,14 @@
  *   transport/inflight.h.
  * - Abandons a step halfway if a send fails. See transport/send_queue.h.
  * - Sends one message per proposal. See storage/batch.h.
- * - Blocks the event loop on large batches, snapshots and frozen disks. See guard/commit.c,
- *   guard/split_entries.h, snapshot_worker.c, storage/aio.h.
+ * - Blocks the event loop on large batches, snapshots and frozen disks. See libraft/commit.c,
+ *   libraft/split_entries.h, snapshot_worker.c, storage/aio.h.
  * - Mistakes corruption for a torn write; has no checksum for snapshot data. See
  *   storage/disk_check.h, storage/image.h.
  * - Misreads a half-finished truncation. See storage/segments.h.
  * - Compacts by entry count, regardless of size. See storage/retention.h.
  * - Accepts unsafe or overlapping membership changes. See members.c.
- * - Waits a full timeout after a failed election. See guard/election_round.h.
+ * - Waits a full timeout after a failed election. See libraft/election_round.h.
  *
  * The transport is replaced because libraft writes to a bare socket. Kernel TLS needs a module
  * that containers cannot load, and a relay would double the cost of a message. */

@@ -17,7 +17,7 @@
  * before the cut is requested, and cleared once the cut has happened. Both times, writing continues
  * only when the number is on the disk. Two more numbers are noted just before this node writes a
  * snapshot: the last entry of the snapshot, and the first entry of the open segment. See
- * segments_close_left(). Loop thread only, except for the steps of a cut (guard/cut_steps.c). */
+ * segments_close_left(). Loop thread only, except for the steps of a cut (libraft/cut_steps.c). */
 #ifndef HOLDFAST_CONSENSUS_STORAGE_ACKED_H
 #define HOLDFAST_CONSENSUS_STORAGE_ACKED_H
 
@@ -52,7 +52,7 @@ uint64_t acked_cut(const struct acked *a);
  * failed write. */
 [[nodiscard]] uint32_t acked_set_cut(struct acked *a, uint64_t index);
 
-/* An entry that is known to be committed: guard/committed.c. */
+/* An entry that is known to be committed: libraft/committed.c. */
 struct acked_commit {
     uint64_t index, digest; /* 0: none. */
 };

@@ -10,7 +10,7 @@ const char *given_check_account(const char *text, struct arena *a);
 /* Validate a path that is used without shell expansion. It may be relative. */
 const char *given_check_literal_path(const char *text, struct arena *a);
 /* Validate a command for /bin/sh. Only a first line that is certainly incomplete is refused: shells
- * differ between nodes, and run the lines before a syntax error. (given_shell.c) */
+ * differ between nodes, and run the lines before a syntax error. (given_process_shell.c) */
 const char *given_check_shell_command(const char *text, struct arena *a);
 
 #endif

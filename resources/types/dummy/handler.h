@@ -1,5 +1,5 @@
 /* The resource type "Dummy": runs nothing, and otherwise behaves as its private properties say
- * (type.c lists them). For tests and demonstrations.
+ * (type_dummy.c lists them). For tests and demonstrations.
  *
  * Its offline instruction, named "Dummy" (or "dummy", its alias), is a DWORD or an SZ. To show that
  * it was read, the resource quotes it in its last report and appends it to the file RecordFile (if

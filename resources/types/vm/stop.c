@@ -1,4 +1,4 @@
-/* Takes the guest offline by one of the five actions of given.h. If that action fails, the guest
+/* Takes the guest offline by one of the five actions of given_vm.h. If that action fails, the guest
  * keeps running; where the stop is unavoidable, the gentlest remaining action follows.
  *
  * A save or migration goes on in libvirtd when the driver is replaced or the connection is lost. So
