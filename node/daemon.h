@@ -33,7 +33,7 @@
 #include "node/services/executor/executor.h"
 #include "node/services/executor/service_logs.h"
 #include "node/services/tracking/tracker.h"
-#include "node/services/types/type_report.h"
+#include "node/services/type_report.h"
 #include "resources/monitor/link/monitor.h"
 
 /* Exit status of the process. The supervisor uses it to decide whether to start the daemon

@@ -21,7 +21,7 @@
 #include "node/calls/server/permissions.h"
 #include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 
 enum { STATE_BYTES_MAX = 1 << 30 };
 

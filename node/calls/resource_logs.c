@@ -21,7 +21,7 @@
 #include "node/host/config/config.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "node/status/views/view_set.h"
 #include "resources/os/logs/read.h"
 #include "resources/os/secret_files.h"

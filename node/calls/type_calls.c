@@ -14,7 +14,7 @@
 #include "node/calls/type_search.h"
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
-#include "node/services/types/type_names.h"
+#include "node/services/type_names.h"
 #include "resources/schema/types.h"
 
 enum { CATCH_UP_MS = 2000 };

@@ -14,9 +14,9 @@
 #include "node/calls/server/server.h"
 #include "node/peers/inquiry.h"
 #include "node/replica/replica.h"
-#include "node/services/types/installed_types.h"
-#include "node/services/types/type_names.h"
-#include "node/services/types/type_report.h"
+#include "node/services/installed_types.h"
+#include "node/services/type_names.h"
+#include "node/services/type_report.h"
 
 enum { POLL_MS = 20, DIAL_MS = 1000, SCAN_MS = 4000, DESCRIBE_TRIES = 3 };
 

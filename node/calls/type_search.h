@@ -4,7 +4,7 @@
 #ifndef HOLDFAST_NODE_CALLS_TYPE_SEARCH_H
 #define HOLDFAST_NODE_CALLS_TYPE_SEARCH_H
 
-#include "node/services/types/type_names.h"
+#include "node/services/type_names.h"
 
 struct api;
 

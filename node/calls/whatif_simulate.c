@@ -12,7 +12,7 @@
 #include "groupmgr/state/resources/sets.h"
 #include "node/calls/commands/build.h"
 #include "node/calls/whatif_private.h"
-#include "node/services/types/groups_together.h"
+#include "node/services/groups_together.h"
 #include "node/status/views/disk_verdict.h"
 #include "node/status/views/locks.h"
 #include "node/status/views/move_blockers.h"

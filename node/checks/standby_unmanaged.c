@@ -16,7 +16,7 @@
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/stop_timeouts.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "resources/os/subprocess.h"
 #include "resources/schema/types.h"
 

@@ -945,7 +945,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
     bool controls = argc >= 2 && strcmp(argv[1], "control") == 0 && ops->control != NULL;
 
     /* holdfastd runs `probe` to test that the libraries load:
-     * node/services/types/installed_types.c. */
+     * node/services/installed_types.c. */
     if (argc == 2 && strcmp(argv[1], "probe") == 0)
         _exit(0);
     if (argc == 2 && strcmp(argv[1], "could-start") == 0)

@@ -4,7 +4,7 @@
 
 #include "net/msgpack.h"
 #include "node/quorum/fencing/agent_metadata.h"
-#include "node/services/types/type_names.h"
+#include "node/services/type_names.h"
 #include "tests/fuzz/fuzz.h"
 
 static void try_ocf(const char *xml, size_t len, struct arena *a)

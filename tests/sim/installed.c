@@ -1,6 +1,6 @@
-/* The types that are installed on a machine (node/services/types/installed_types.h). The type Dummy
+/* The types that are installed on a machine (node/services/installed_types.h). The type Dummy
  * comes and goes. Without the feature `typed`, nodes say nothing of their types. */
-#include "node/services/types/installed_types.h"
+#include "node/services/installed_types.h"
 
 #include <stdlib.h>
 

@@ -15,7 +15,7 @@
 #include "node/calls/server/server.h"
 #include "node/quorum/membership/absent_member.h"
 #include "node/replica/replica.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "node/status/views/parts.h"
 #include "node/status/views/view_role.h"
 #include "node/status/warnings/settings_warnings.h"

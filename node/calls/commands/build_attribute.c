@@ -6,7 +6,7 @@
 #include "node/calls/commands/build.h"
 #include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 
 static uint32_t parse_attribute_writer_node(struct building *b, const struct cluster *c)
 {

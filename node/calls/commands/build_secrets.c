@@ -8,7 +8,7 @@
 #include "node/calls/commands/build.h"
 #include "node/calls/server/server.h"
 #include "node/replica/replica.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "resources/schema/types.h"
 
 enum { LISTED_BYTES_MAX = 16 << 10 };

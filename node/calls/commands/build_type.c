@@ -13,8 +13,8 @@
 #include "node/calls/server/server.h"
 #include "node/network/floating_ports.h"
 #include "node/replica/replica.h"
-#include "node/services/types/redact.h"
-#include "node/services/types/type_names.h"
+#include "node/services/redact.h"
+#include "node/services/type_names.h"
 #include "node/status/warnings/settings_warnings.h"
 #include "resources/schema/types.h"
 

@@ -10,7 +10,7 @@
 #include "node/calls/disks/job.h"
 #include "node/calls/server/server.h"
 #include "node/quorum/membership/disk_witness.h"
-#include "node/services/types/disk_settings.h"
+#include "node/services/disk_settings.h"
 #include "node/status/views/disk_verdict.h"
 #include "resources/os/reservations/reservation.h"
 

@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "node/calls/guests/new_version.h"
 #include "node/calls/handlers.h"
-#include "node/services/types/guest_secrets.h"
+#include "node/services/guest_secrets.h"
 
 enum { SYNC_MS = 10000 };
 

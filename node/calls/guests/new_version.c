@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "groupmgr/state/resources/alternatives.h"
 #include "node/calls/guests/domain_xml.h"
-#include "node/services/types/guest_secrets.h"
+#include "node/services/guest_secrets.h"
 #include "resources/driver/protocol.h"
 #include "resources/driver/standby_service.h"
 

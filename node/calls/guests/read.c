@@ -5,7 +5,7 @@
 #include "node/calls/guests/call.h"
 #include "node/calls/guests/domain_xml.h"
 #include "node/calls/handlers.h"
-#include "node/services/types/guest_secrets.h"
+#include "node/services/guest_secrets.h"
 
 enum { SYNC_MS = 4000 };
 

@@ -13,7 +13,7 @@
 #include "node/host/config/config.h"
 #include "node/peers/inquiry.h"
 #include "node/replica/replica.h"
-#include "resources/inspect/files/start_record.h"
+#include "resources/inspect/start_record.h"
 #include "resources/os/subprocess.h"
 
 enum { DISCOVERIES_MAX = 4, POLL_MS = 20, CONNECT_MS = 5000, ANSWER_MS = DISCOVERY_MS + 1000 };

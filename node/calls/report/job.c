@@ -12,7 +12,7 @@
 #include "net/msgpack.h"
 #include "node/calls/server/server.h"
 #include "node/host/config/config.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "resources/os/subprocess.h"
 
 enum {

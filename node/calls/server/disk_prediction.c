@@ -11,8 +11,8 @@
 #include "node/checks/standby.h"
 #include "node/peers/inquiry.h"
 #include "node/peers/relay/relay.h"
-#include "node/services/types/disk_settings.h"
-#include "node/services/types/resource_draft.h"
+#include "node/services/disk_settings.h"
+#include "node/services/resource_draft.h"
 #include "node/status/views/disk_verdict.h"
 
 enum { PATIENCE_MS = 2000, POLL_MS = 10 };

@@ -15,7 +15,7 @@ bool disk_prediction_is_needed(const struct cluster *c, const struct command *cm
 /* `view` is the encoded disk protection (DiskGuard), borrowed during the call; NULL: none. */
 typedef void (*disk_prediction_done)(uint32_t code, const struct bytes *view, void *data);
 /* Ask how each node would fence the disk of the resource that `r` describes
- * (node/services/types/resource_draft.h). `r` is borrowed until `done` is called, once. A node that
+ * (node/services/resource_draft.h). `r` is borrowed until `done` is called, once. A node that
  * needs more than 2 s, or a quarter of the call's timeout, is reported as unknown. */
 void disk_prediction_start(const struct request *r, disk_prediction_done done, void *data);
 void disk_prediction_serve(const struct request *r);

@@ -11,7 +11,7 @@
 #include "groupmgr/state/resources/sets.h"
 #include "node/peers/peers.h"
 #include "node/peers/self_report.h"
-#include "node/services/types/disk_settings.h"
+#include "node/services/disk_settings.h"
 #include "node/status/views/parts.h"
 
 /* --------------------------------------------------------------------- clocks */

@@ -61,7 +61,7 @@ const char *file_finding_acceptance(const struct file_finding *f, struct arena *
  * every resource keeps its first finding before any keeps a second. */
 void file_findings_limit(struct file_findings *l);
 
-/* Parse the findings in a line of output of resources/inspect/files/survey.h. Release the
+/* Parse the findings in a line of output of resources/inspect/survey.h. Release the
  * result. */
 struct file_findings file_findings_from_survey(const struct value *result, uint32_t node,
                                                unsigned per_kind_max);

@@ -1,5 +1,5 @@
 /* Has the starts and reloads of this node's services recorded
- * (resources/inspect/files/start_record.h).
+ * (resources/inspect/start_record.h).
  *
  * Invariant: no start waits for the recorder process, or depends on it. The daemon only turns on
  * the kernel's queues, and writes to a socket without blocking. It kills a recorder that falls

@@ -1,4 +1,4 @@
-/* Runs one verb of resources/inspect/files/survey.h for the resources that wait for it: one process
+/* Runs one verb of resources/inspect/survey.h for the resources that wait for it: one process
  * at a time, for many resources at once, in the order of their arrival.
  *
  * Routine work takes at most a fifth of the time, so with many resources each is served less often.

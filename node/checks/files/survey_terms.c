@@ -8,8 +8,8 @@
 #include "groupmgr/state/resources/sets.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/standby_check.h"
-#include "node/services/types/groups_together.h"
-#include "node/services/types/redact.h"
+#include "node/services/groups_together.h"
+#include "node/services/redact.h"
 #include "resources/schema/types.h"
 
 /* Returns NULL unless `r` is a container with Volumes. */

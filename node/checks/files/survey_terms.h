@@ -21,7 +21,7 @@ uint64_t survey_settings(const struct resource *r);
 /* Return whether `r` runs with other values of those properties than its next start would use. */
 bool survey_settings_are_pending(const struct resource *r);
 
-/* Write the pairs that both verbs of resources/inspect/files/survey.h need to know about `r`.
+/* Write the pairs that both verbs of resources/inspect/survey.h need to know about `r`.
  * `owner` is the node that has described its files. If `is_comparison`, the files of SameFiles may
  * differ, because that property reports them itself. */
 void survey_write_terms(const struct cluster *c, const struct resource *r, uint32_t owner,

@@ -5,8 +5,8 @@
 
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/resources/promotion.h"
+#include "node/services/copy_meta.h"
 #include "node/services/executor/executor_private.h"
-#include "node/services/types/copy_meta.h"
 #include "resources/schema/types.h"
 
 /* ----------------------------------------------------------- what agents get */

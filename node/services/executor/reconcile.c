@@ -15,8 +15,8 @@
 #include "groupmgr/state/resources/promotion.h"
 #include "node/services/executor/executor_private.h"
 #include "node/services/executor/stop_timeouts.h"
-#include "node/services/types/readiness.h"
-#include "node/services/types/type_names.h"
+#include "node/services/readiness.h"
+#include "node/services/type_names.h"
 
 static bool cluster_supports_outcome_reports(const struct executor *x)
 {

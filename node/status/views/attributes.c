@@ -7,7 +7,7 @@
 #include "base/secret.h"
 #include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/placement/tracked_check.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "node/status/views/parts.h"
 
 static const char *shown_value(const char *name, const char *value)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/format/shell_quote.h"
-#include "node/services/types/disk_settings.h"
+#include "node/services/disk_settings.h"
 #include "node/status/views/disk_verdict.h"
 
 enum { NAMED_MAX = 4 }; /* Most nodes or reasons that one sentence lists. */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "groupmgr/state/resources/alternatives.h"
-#include "node/services/types/disk_settings.h"
+#include "node/services/disk_settings.h"
 
 /* How many disks of a group are searched for one that must wait for fencing, and so delays the
  * others. Limited because each API answer about a resource repeats the search. */

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "node/status/views/parts.h"
 
 /* ----------------------------------------------------------------- properties */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/array.h"
-#include "node/services/types/type_names.h"
+#include "node/services/type_names.h"
 #include "node/status/views/parts.h"
 #include "resources/schema/types.h"
 

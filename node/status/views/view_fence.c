@@ -1,7 +1,7 @@
 /* Shows clients the fence devices, and the state of each node's fencing. Values that may be secret
  * are masked: nobody can read a password back from the cluster. */
 #include "node/quorum/fencing/shared_outlets.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "node/status/views/parts.h"
 
 static void view_device(const struct fence_device *d, struct sink *s)

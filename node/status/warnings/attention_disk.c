@@ -1,6 +1,6 @@
 /* Health warnings for shared storage that two nodes could write to at once, or whose group would
  * not fail over without an operator. node/status/views/disk_verdict.h decides, and has remedies. */
-#include "node/services/types/disk_settings.h"
+#include "node/services/disk_settings.h"
 #include "node/status/views/disk_verdict.h"
 #include "node/status/warnings/attention_private.h"
 

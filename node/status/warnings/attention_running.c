@@ -1,6 +1,6 @@
 /* Health warnings for groups that run as desired, but have a problem. */
 #include "base/format/shell_quote.h"
-#include "node/services/types/redact.h"
+#include "node/services/redact.h"
 #include "node/status/views/badge.h"
 #include "node/status/warnings/attention_private.h"
 #include "node/status/warnings/startable.h"

@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "node/services/executor/stop_timeouts.h"
-#include "node/services/types/type_names.h"
+#include "node/services/type_names.h"
 #include "resources/monitor/self_fencing.h"
 #include "resources/schema/given_ocf_agents.h"
 #include "resources/schema/types.h"

@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/places.h"
 #include "resources/schema/filesystem_kinds.h"
 
 enum { CHANGES_MAX = 5000 };

@@ -13,8 +13,8 @@
 #include "resources/inspect/discovery/health_check.h"
 #include "resources/inspect/discovery/known_programs.h"
 #include "resources/inspect/discovery/storage.h"
-#include "resources/inspect/files/local_ports.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/local_ports.h"
+#include "resources/inspect/places.h"
 #include "resources/os/process_setup.h"
 #include "resources/schema/types.h"
 

@@ -1,7 +1,7 @@
 /* Finds and describes a guest of libvirt. */
 #include "resources/inspect/discovery/finders.h"
 #include "resources/inspect/discovery/helper.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/places.h"
 
 enum { ENTRIES_MAX = 1000 };
 

@@ -8,7 +8,7 @@
 #include "base/os/tree.h"
 #include "base/text.h"
 #include "resources/inspect/discovery/known_programs.h"
-#include "resources/inspect/files/local_ports.h"
+#include "resources/inspect/local_ports.h"
 #include "resources/os/probe.h"
 
 enum { TARGETS_MAX = 4, TRIAL_MS = 2500 };

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/os/process.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/places.h"
 #include "resources/inspect/recorder/file_events.h"
 #include "resources/inspect/recorder/open_files.h"
 

@@ -4,7 +4,7 @@
  *
  *   {service, dir, directories, storage, devices}
  *     service      NAME, or TYPE:NAME
- *     dir          DATA/observed, for the lock files of resources/inspect/files/path_lookup.h
+ *     dir          DATA/observed, for the lock files of resources/inspect/path_lookup.h
  *     directories  the data directories, in place of those that are found
  *     storage      the device, NFS export or shared directory that is to hold the data
  *     devices      the values of Device in the cluster's resources

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "resources/inspect/discovery/helper.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/places.h"
 #include "resources/schema/filesystem_kinds.h"
 
 enum { BLKID_FOUND_NOTHING = 2, ENTRIES_MAX = 1000 };

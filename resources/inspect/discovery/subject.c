@@ -6,7 +6,7 @@
 
 #include "base/array.h"
 #include "base/format/sanitize.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/places.h"
 #include "resources/inspect/recorder/units.h"
 #include "resources/os/cgroup.h"
 

@@ -5,8 +5,8 @@
 
 #include "net/message.h"
 #include "resources/inspect/discovery/protocol.h"
-#include "resources/inspect/files/mentions.h"
-#include "resources/inspect/files/path_lookup.h"
+#include "resources/inspect/mentions.h"
+#include "resources/inspect/path_lookup.h"
 #include "resources/inspect/recorder/notes.h"
 
 enum { TEXT_SET_MAX = 64, SUBJECT_ACCOUNTS_MAX = 8 };

@@ -6,7 +6,7 @@
 #include "resources/inspect/discovery/finders.h"
 #include "resources/inspect/discovery/helper.h"
 #include "resources/inspect/discovery/unit_data.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/places.h"
 
 static const char shown_properties[] =
     "--property=Id,LoadState,ActiveState,UnitFileState,ControlGroup,Type,RemainAfterExit,User,"

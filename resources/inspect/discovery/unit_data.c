@@ -7,10 +7,10 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "resources/inspect/discovery/known_programs.h"
-#include "resources/inspect/files/file_contents.h"
-#include "resources/inspect/files/identity.h"
-#include "resources/inspect/files/local_data.h"
-#include "resources/inspect/files/places.h"
+#include "resources/inspect/file_contents.h"
+#include "resources/inspect/identity.h"
+#include "resources/inspect/local_data.h"
+#include "resources/inspect/places.h"
 
 enum {
     ENTRIES_MAX = 2000, /* Of one directory. */

@@ -2,7 +2,7 @@
  *
  * The evidence is, from strong to weak: what its processes write, what the unit declares, what its
  * command and configuration name, and what is named after it. The place of a file says whether it
- * is data, a log or a cache (resources/inspect/files/places.h). To miss a directory loses data,
+ * is data, a log or a cache (resources/inspect/places.h). To miss a directory loses data,
  * whereas one too many costs little. So a weak sign suffices, unless another program writes
  * there. */
 #ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_UNIT_DATA_H

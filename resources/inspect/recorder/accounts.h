@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-#include "resources/inspect/files/start_record.h"
+#include "resources/inspect/start_record.h"
 
 /* A zeroed struct is valid. Its accounts last until accounts_release(). */
 struct accounts {

@@ -10,7 +10,7 @@
 #include <uthash.h>
 
 #include "base/memory.h"
-#include "resources/inspect/files/start_record.h"
+#include "resources/inspect/start_record.h"
 
 /* One read() opens a descriptor for each event that fits into the buffer. */
 enum { READ_BYTES = 4096, EVENTS_PER_READ = READ_BYTES / FAN_EVENT_METADATA_LEN };

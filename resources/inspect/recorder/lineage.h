@@ -10,8 +10,8 @@
 
 #include <uthash.h>
 
-#include "resources/inspect/files/start_record.h"
 #include "resources/inspect/recorder/sources.h"
+#include "resources/inspect/start_record.h"
 
 /* A guardian's child is a service's main process, a driver, or a command such as a health check. A
  * driver's child is an action of a script or an agent. */

@@ -11,7 +11,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
-#include "resources/inspect/files/local_ports.h"
+#include "resources/inspect/local_ports.h"
 #include "resources/inspect/recorder/file_events.h"
 
 enum { DESCRIPTORS_MAX = 512, MAPPINGS_MAX = 4096, SOCKET_ROWS_MAX = 8192 };

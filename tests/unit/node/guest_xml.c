@@ -3,7 +3,7 @@
 
 #include "groupmgr/state/resources/held_guest.h"
 #include "node/calls/guests/domain_xml.h"
-#include "node/services/types/guest_secrets.h"
+#include "node/services/guest_secrets.h"
 
 #define UUID "0123abcd-0000-4000-8000-00000000000f"
 #define DOMAIN(body) "<domain><name>g</name><uuid>" UUID "</uuid>" body "</domain>"

@@ -1,5 +1,5 @@
 /* Lookups through symbolic links that a service's user may have made. */
-#include "resources/inspect/files/path_lookup.h"
+#include "resources/inspect/path_lookup.h"
 
 #include <criterion/criterion.h>
 #include <limits.h>

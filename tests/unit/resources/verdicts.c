@@ -1,5 +1,5 @@
 /* Verdicts on a standby, given both nodes' descriptions of the service's files. */
-#include "resources/inspect/files/verdicts.h"
+#include "resources/inspect/verdicts.h"
 
 #include <criterion/criterion.h>
 #include <unistd.h>

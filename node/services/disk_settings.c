@@ -1,0 +1,124 @@
+#include "node/services/disk_settings.h"
+
+#include "base/mount_options.h"
+#include "groupmgr/state/resources/promotion.h"
+
+enum { PROVIDERS_SEEN_MAX = 200 };
+
+/* The types that use storage, with the names of their properties. */
+static const struct storage_type {
+    const char *type, *kind, *options;
+    const char *device; /* Name of the device property; NULL: agents may use Environment instead. */
+    bool mounts;
+} storage_types[] = {
+    {"File System", "Type", "Options", "Device", true},
+    {"Physical Disk", "", "", "Device", false},
+    {"ocf:heartbeat:Filesystem", "fstype", "options", NULL, true},
+    {"ocf:heartbeat:ZFS", "", "", NULL, true},
+    {"ocf:heartbeat:LVM-activate", "", "", NULL, false},
+    {"ocf:heartbeat:LVM", "", "", NULL, false},
+    {"ocf:heartbeat:Raid1", "", "", NULL, false},
+    {"ocf:heartbeat:mdraid", "", "", NULL, false},
+};
+
+static const struct storage_type *storage_type(const char *type)
+{
+    for (size_t i = 0; i < sizeof storage_types / sizeof storage_types[0]; i++)
+        if (type[0] == storage_types[i].type[0] && strcmp(type, storage_types[i].type) == 0)
+            return &storage_types[i];
+    return NULL;
+}
+
+bool disk_type_uses_storage(const char *type)
+{
+    return storage_type(type) != NULL;
+}
+
+bool disk_type_mounts(const char *type)
+{
+    const struct storage_type *t = storage_type(type);
+
+    return t != NULL && t->mounts;
+}
+
+static const char *property_text(const struct resource *r, const char *name, bool in_force)
+{
+    for (unsigned i = 0; in_force && i < r->in_force_count; i++)
+        if (name_equal(r->in_force[i].name, name) && r->in_force[i].type == PROPERTY_SZ)
+            return r->in_force[i].text;
+    return resource_text_property(r, name);
+}
+
+bool resource_writes_shared_storage(const struct resource *r, bool in_force)
+{
+    const struct storage_type *t = storage_type(r->type);
+
+    return t != NULL && (t->device == NULL || property_text(r, t->device, in_force)[0] != '\0') &&
+           mount_needs_disk_fencing(property_text(r, t->kind, in_force),
+                                    property_text(r, t->options, in_force));
+}
+
+static bool has_matching_provider(const struct resource *r,
+                                  bool (*matches)(const struct resource *))
+{
+    const struct resource *seen[PROVIDERS_SEEN_MAX] = {r};
+
+    for (unsigned next = 0, count = 1; next < count; next++) {
+        for (unsigned i = 0; i < seen[next]->provider_count && count < PROVIDERS_SEEN_MAX; i++) {
+            if (matches(seen[next]->providers[i]))
+                return true;
+            seen[count++] = seen[next]->providers[i];
+        }
+    }
+    return false;
+}
+
+static bool is_disk(const struct resource *r)
+{
+    return strcmp(r->type, "Physical Disk") == 0;
+}
+
+bool resource_depends_on_disk(const struct resource *r)
+{
+    return has_matching_provider(r, is_disk);
+}
+
+static bool promotes_drbd(const struct resource *r)
+{
+    const struct resource *original = r->id != 0 ? resource_promoted_by(r) : NULL;
+
+    return original != NULL && strcmp(original->type, "ocf:linbit:drbd") == 0;
+}
+
+bool resource_relies_on_drbd_fencing(const struct resource *r)
+{
+    enum disk_fencing fencing = DISK_FENCING_AUTO;
+
+    disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
+    if (resource_has_disk(r) && (fencing != DISK_FENCING_NONE ||
+                                 (resource_uses_disk(r) && r->disk.fencing != DISK_FENCING_NONE)))
+        return false;
+    return (r->id == 0 || r->group->fencing_resource != r->id) &&
+           has_matching_provider(r, promotes_drbd);
+}
+
+struct disk_order disk_settings_for_next_start(const struct cluster *c, const struct resource *r)
+{
+    enum disk_fencing fencing = DISK_FENCING_AUTO;
+
+    if (!resource_has_disk(r) || cluster_level(c) < DISK_FENCING_LEVEL)
+        return (struct disk_order){0};
+    if (r->id != 0)
+        return (struct disk_order){resource_disk_fencing_mode(r), resource_must_reserve_disk(r),
+                                   resource_reservation_tag(r)};
+    disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
+    return (struct disk_order){fencing, fencing == DISK_FENCING_RESERVATION, r->group->disk_tag};
+}
+
+bool disk_protection_depends_on_node(const struct cluster *c, const struct resource *r)
+{
+    enum disk_fencing fencing = disk_settings_for_next_start(c, r).fencing;
+
+    return fencing != DISK_FENCING_NONE && fencing != DISK_FENCING_WAIT &&
+           resource_writes_shared_storage(r, false);
+}

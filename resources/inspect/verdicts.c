@@ -1,0 +1,632 @@
+#include "resources/inspect/verdicts.h"
+
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/text.h"
+#include "resources/guardian/cleanup/mount_table.h"
+#include "resources/inspect/places.h"
+
+enum { NAMED_FILES_MAX = 3 };
+
+/* One path on both nodes. */
+struct pair {
+    const struct described_path *subject;
+    const struct path_facts *there, *here;
+    bool is_settled; /* A finding has explained it, or it is not to be reported. */
+};
+
+struct comparison {
+    const struct description *owners, *own;
+    const char *owner;
+    const struct acceptance *accepted;
+    struct findings *out;
+    struct pair *pairs, *end;
+    bool has_other_software; /* A link leads to another version of a packaged program. */
+};
+
+static bool has_use(const struct pair *p, uint32_t use)
+{
+    return (p->subject->use & use) != 0;
+}
+
+static bool is_present(const struct path_facts *f)
+{
+    return f->kind == PATH_FILE || f->kind == PATH_DIRECTORY || f->kind == PATH_SPECIAL;
+}
+
+static bool is_accepted(const struct comparison *c, enum finding_kind kind, const char *path)
+{
+    return path_is_within_any(path, c->accepted->may_be_missing) ||
+           (kind == FINDING_DIFFERS && path_is_within_any(path, c->accepted->may_differ));
+}
+
+#define REPORT(c, kind, path, ...) \
+    (is_accepted(c, kind, path) ? (void)0 : findings_note((c)->out, kind, path, __VA_ARGS__))
+
+static enum finding_kind severity(const struct pair *p)
+{
+    return has_use(p, USE_UNSURE) ? FINDING_DIFFERS : FINDING_UNFIT;
+}
+
+static const char *noun(const struct pair *p)
+{
+    if (p->subject->role == ROLE_LINK)
+        return "symbolic link";
+    if (p->there->kind == PATH_SPECIAL)
+        return "socket";
+    return p->there->kind == PATH_DIRECTORY ? "directory" : "file";
+}
+
+static void settle_below(struct comparison *c, const char *directory)
+{
+    for (struct pair *p = c->pairs; p < c->end; p++)
+        p->is_settled |=
+            path_is_within(p->subject->path, directory) ||
+            (p->subject->role == ROLE_LINK && path_is_within(p->there->real, directory));
+}
+
+/* ------------------------------------------------------------------ accounts */
+
+static void compare_groups(struct comparison *c, const struct described_account *there,
+                           const struct described_account *here)
+{
+    const char *name, *end;
+
+    for (name = there->given_groups; (end = strchr(name, '/')) != NULL; name = end + 1)
+        if (!slash_list_has(here->given_groups, name, (size_t)(end - name)))
+            findings_note(c->out, FINDING_UNFIT, "", "the user group %.*s does not exist",
+                          (int)(end - name), name);
+    for (name = there->member_of; (end = strchr(name, '/')) != NULL; name = end + 1)
+        if (!slash_list_has(here->member_of, name, (size_t)(end - name)))
+            REPORT(c, FINDING_DIFFERS, "/etc/group",
+                   "the user %s is not in the group %.*s of /etc/group, unlike on %s", there->user,
+                   (int)(end - name), name, c->owner);
+}
+
+static void compare_accounts(struct comparison *c)
+{
+    for (uint32_t i = 0; i < c->owners->account_count; i++) {
+        const struct described_account *there = &c->owners->accounts[i],
+                                       *here = &c->own->accounts[i];
+
+        if (there->exists && !here->exists) {
+            findings_note(c->out, FINDING_UNFIT, "", "the user %s does not exist", there->user);
+            continue;
+        }
+        if (there->owned_storage[0] != '\0' && there->uid != here->uid)
+            REPORT(c, FINDING_UNFIT, there->owned_storage,
+                   "unlike on %s, the user %s has the UID %u, and would not own its files in %s",
+                   c->owner, there->user, here->uid, there->owned_storage);
+        if (there->login != here->login)
+            REPORT(c, FINDING_DIFFERS, "/etc/passwd",
+                   "/etc/passwd has another home directory or shell for the user %s than on %s",
+                   there->user, c->owner);
+        compare_groups(c, there, here);
+    }
+}
+
+/* ------------------------------------------------------------------ mounts */
+
+static void judge_broken_mount(struct comparison *c, struct pair *p)
+{
+    if (p->here->kind != PATH_BROKEN)
+        return;
+    REPORT(c, FINDING_UNFIT, p->here->mount_point,
+           "the file system at %s does not respond, or has an error", p->here->mount_point);
+    p->is_settled = true;
+}
+
+static bool lacks_mount(const struct pair *p)
+{
+    return strcmp(p->there->mount_point, p->here->mount_point) != 0 &&
+           path_is_within(p->there->mount_point, p->here->mount_point);
+}
+
+/* Nodes may be partitioned differently. That is harmless while the files are there. */
+static void judge_missing_mount(struct comparison *c, struct pair *p)
+{
+    const char *point = p->there->mount_point;
+    uint32_t lost = p->there->traits & ~p->here->traits,
+             gained = p->here->traits & ~p->there->traits;
+    bool is_written = p->subject->role == ROLE_OUTPUT_DIRECTORY;
+
+    if (p->subject->role == ROLE_ABSENT || p->subject->role == ROLE_OUTPUT_FILE)
+        return;
+    if (!lacks_mount(p)) {
+        if ((lost & TRAIT_SHARED) == 0 || strcmp(point, p->here->mount_point) != 0)
+            return;
+        REPORT(c, FINDING_UNFIT, point, "%s is a local file system, but a shared one on %s", point,
+               c->owner);
+    } else if ((gained & TRAIT_UNMOUNTED) != 0 || (lost & TRAIT_SHARED) != 0 ||
+               (!place_is_standard_directory(point) &&
+                (is_written ? strcmp(p->there->real, point) == 0 || p->here->kind == PATH_MISSING
+                            : (gained & TRAIT_EMPTY) != 0))) {
+        REPORT(c, FINDING_UNFIT, point, "no file system is mounted at %s, unlike on %s", point,
+               c->owner);
+    } else {
+        return;
+    }
+    settle_below(c, point);
+}
+
+static void judge_other_mount(struct comparison *c, struct pair *p)
+{
+    const char *point = p->there->mount_point, *there = strchr(p->there->export, '/'),
+               *here = strchr(p->here->export, '/');
+
+    if (p->subject->role == ROLE_OUTPUT_DIRECTORY && lacks_mount(p) &&
+        !place_is_standard_directory(point))
+        REPORT(c, FINDING_DIFFERS, p->subject->path,
+               "the directory %s is on the file system at %s, but on %s on that at %s",
+               p->subject->path, p->here->mount_point, c->owner, point);
+    /* Nodes may know one server by different names, and one disk as different devices. */
+    if (there != NULL && here != NULL && !text_starts_with(p->there->export, "/dev/") &&
+        strcmp(point, p->here->mount_point) == 0 && strcmp(there, here) != 0)
+        REPORT(c, FINDING_DIFFERS, point,
+               "another directory of a server is mounted at %s than on %s", point, c->owner);
+}
+
+/* ------------------------------------------------------------------ presence */
+
+/* FINDING_KIND_COUNT: the path is not missing, or need not exist. */
+static enum finding_kind weigh_absence(const struct comparison *c, const struct pair *p)
+{
+    enum finding_kind kind = severity(p);
+
+    if (p->is_settled || p->here->kind != PATH_MISSING || !is_present(p->there) ||
+        p->subject->role == ROLE_OUTPUT_FILE)
+        return FINDING_KIND_COUNT;
+    if (p->subject->role == ROLE_INPUT && has_use(p, USE_CREATED) && has_use(p, USE_UNSURE))
+        return FINDING_KIND_COUNT;
+    if (p->subject->role == ROLE_OUTPUT_DIRECTORY) {
+        bool may_create = (p->here->allowed & W_OK) != 0;
+
+        if (has_use(p, USE_PREPARED) ||
+            (has_use(p, USE_CREATED) && (may_create || has_use(p, USE_UNSURE))))
+            return FINDING_KIND_COUNT;
+        kind = may_create && !has_use(p, USE_NAMED) ? FINDING_DIFFERS : kind;
+    }
+    if (c->has_other_software && place_is_packaged(p->subject->path))
+        kind = FINDING_DIFFERS;
+    return is_accepted(c, kind, p->subject->path) ? FINDING_KIND_COUNT : kind;
+}
+
+/* If the absence of `p` has the kind `wanted`, report it with all that is missing for the same
+ * reason. */
+static void report_absence(struct comparison *c, struct pair *p, enum finding_kind wanted)
+{
+    const char *top = p->here->real;
+    const struct pair *example = p;
+    unsigned files = 0;
+
+    if (weigh_absence(c, p) != wanted)
+        return;
+    for (struct pair *q = c->pairs; q < c->end; q++) {
+        bool is_link_to_it = q->subject->role == ROLE_LINK && q->here->kind == PATH_MISSING &&
+                             strcmp(q->there->real, p->subject->path) == 0;
+        enum finding_kind kind = weigh_absence(c, q);
+
+        if (kind == FINDING_KIND_COUNT || (strcmp(q->here->real, top) != 0 && !is_link_to_it))
+            continue;
+        q->is_settled = true;
+        if (kind == wanted && q->subject->role == ROLE_INPUT && q->there->kind == PATH_FILE &&
+            files++ == 0)
+            example = q;
+    }
+    const char *path = example->subject->path;
+
+    if (files > 1 && strcmp(top, path) != 0)
+        findings_note(c->out, wanted, top,
+                      "the directory %s is missing, with %s and %u other file%s", top, path,
+                      files - 1, plural_s(files - 1));
+    else if ((example->here->traits & TRAIT_DANGLING) != 0)
+        findings_note(c->out, wanted, path, "the symbolic link %s leads to %s, which is missing",
+                      path, top);
+    else if (!path_is_within(path, top))
+        findings_note(c->out, wanted, path, "%s is missing, which would stand for the %s %s of %s",
+                      top, noun(example), path, c->owner);
+    else
+        findings_note(c->out, wanted, path, "the %s %s is missing", noun(example), path);
+}
+
+static void judge_needed_absence(struct comparison *c, struct pair *p)
+{
+    if (p->subject->role != ROLE_LINK)
+        report_absence(c, p, FINDING_UNFIT);
+}
+
+static void judge_needed_link(struct comparison *c, struct pair *p)
+{
+    report_absence(c, p, FINDING_UNFIT);
+}
+
+static void judge_doubtful_absence(struct comparison *c, struct pair *p)
+{
+    report_absence(c, p, FINDING_DIFFERS);
+}
+
+static void judge_kind(struct comparison *c, struct pair *p)
+{
+    if (p->here->kind == PATH_UNREACHABLE && is_present(p->there))
+        REPORT(c, severity(p), p->subject->path, "the directory %s may not be entered",
+               path_parent(p->here->real, c->out->a));
+    else if (is_present(p->there) && is_present(p->here) && p->there->kind != p->here->kind &&
+             p->subject->role != ROLE_LINK &&
+             (p->subject->role != ROLE_OUTPUT_FILE || p->here->kind == PATH_DIRECTORY))
+        REPORT(c, severity(p), p->subject->path, "%s is not a %s, unlike on %s", p->subject->path,
+               noun(p), c->owner);
+    else
+        return;
+    settle_below(c, p->subject->path);
+}
+
+static bool has_finding_within(const struct comparison *c, const char *directory)
+{
+    for (const struct finding *f = c->out->first; f != NULL; f = f->next)
+        if (f->path[0] != '\0' && path_is_within(f->path, directory))
+            return true;
+    return false;
+}
+
+static void judge_empty_directory(struct comparison *c, struct pair *p)
+{
+    if (p->here->kind != PATH_DIRECTORY || (p->here->traits & ~p->there->traits & TRAIT_EMPTY) == 0)
+        return;
+    if (!has_finding_within(c, p->subject->path))
+        REPORT(c, FINDING_DIFFERS, p->subject->path, "the directory %s is empty, unlike on %s",
+               p->subject->path, c->owner);
+    for (struct pair *q = c->pairs; q < c->end; q++)
+        q->is_settled |= q->here->kind == PATH_MISSING && has_use(q, USE_UNSURE) &&
+                         path_is_within(q->subject->path, p->subject->path);
+}
+
+/* ------------------------------------------------------------------ access */
+
+static const char *account_name(const struct comparison *c, const struct pair *p)
+{
+    const struct described_account *account = &c->owners->accounts[p->subject->account];
+
+    return account->user[0] != '\0' ? arena_printf(c->out->a, "the user %s", account->user)
+                                    : "the service's user";
+}
+
+static void judge_supplies(struct comparison *c, struct pair *p)
+{
+    const char *path = p->subject->path;
+    bool is_space = p->here->space > p->there->space;
+    uint32_t supply = is_space ? p->here->space : p->here->inodes;
+
+    if ((p->here->traits & TRAIT_READ_ONLY) != 0 || is_accepted(c, FINDING_UNFIT, path) ||
+        (!is_space && p->here->inodes <= p->there->inodes))
+        return;
+    for (const struct pair *q = c->pairs; q < p; q++)
+        if (strcmp(q->here->mount_point, p->here->mount_point) == 0 &&
+            (q->here->space > q->there->space || q->here->inodes > q->there->inodes) &&
+            !q->is_settled && !is_accepted(c, FINDING_UNFIT, q->subject->path))
+            return;
+    findings_note(c->out, FINDING_UNFIT, path, "the file system of %s has %s %s left", path,
+                  supply == SUPPLY_NONE ? "no" : "almost no", is_space ? "space" : "inodes");
+}
+
+static void judge_access(struct comparison *c, struct pair *p)
+{
+    uint32_t lost = p->there->allowed & ~p->here->allowed,
+             gained = p->here->traits & ~p->there->traits;
+    const char *path = p->subject->path, *closed = p->here->closed_directory;
+    bool is_directory = p->there->kind == PATH_DIRECTORY;
+    /* A doubt whether the path is needed is no doubt that the directory is unusable. */
+    enum finding_kind kind =
+        p->subject->role == ROLE_OUTPUT_DIRECTORY ? FINDING_UNFIT : severity(p);
+
+    if (p->subject->role == ROLE_LINK || p->subject->role == ROLE_ABSENT ||
+        (!is_present(p->here) && p->subject->role != ROLE_OUTPUT_DIRECTORY))
+        return;
+    if (has_use(p, USE_BY_SCRIPT) && (gained & TRAIT_READ_ONLY) == 0)
+        kind = FINDING_DIFFERS; /* The script may also correct the permissions. */
+    if ((gained & TRAIT_READ_ONLY) != 0 && ((lost & W_OK) != 0 || has_use(p, USE_PREPARED))) {
+        if (p->subject->role != ROLE_OUTPUT_FILE)
+            REPORT(c, kind, path, "unlike on %s, the %s %s is on a read-only file system", c->owner,
+                   noun(p), path);
+    } else if ((gained & TRAIT_NOEXEC) != 0 && has_use(p, USE_CODE)) {
+        REPORT(c, kind, path, "unlike on %s, the file %s is on a file system with noexec", c->owner,
+               path);
+    } else if (lost == 0 || !is_present(p->here) ||
+               (has_use(p, USE_PREPARED) && !has_use(p, USE_BY_SCRIPT))) {
+        return;
+    } else if (lost == p->there->allowed && closed[0] != '\0' &&
+               strcmp(closed, p->there->closed_directory) != 0 && (p->here->mode & S_IROTH) != 0) {
+        if (!is_accepted(c, kind, path))
+            findings_note(c->out, kind, closed, "unlike on %s, %s may not enter the directory %s",
+                          c->owner, account_name(c, p), closed);
+    } else {
+        REPORT(c, kind, path, "unlike on %s, %s may not %s the %s %s", c->owner, account_name(c, p),
+               (lost & X_OK) != 0   ? is_directory ? "enter" : "execute"
+               : (lost & R_OK) != 0 ? "read"
+                                    : "write to",
+               noun(p), path);
+    }
+    if (kind == FINDING_UNFIT && is_directory && (lost & X_OK) != 0)
+        settle_below(c, path);
+    p->is_settled = true;
+}
+
+static void judge_lost_ability(struct comparison *c, struct pair *p)
+{
+    const char *path = p->subject->path;
+    char day[32];
+    struct tm utc;
+
+    if (p->here->kind != PATH_FILE || p->subject->role == ROLE_OUTPUT_FILE)
+        return;
+    if ((p->there->traits & ~p->here->traits & TRAIT_IN_LOADER_CACHE) != 0)
+        REPORT(c, FINDING_UNFIT, path,
+               "unlike on %s, the dynamic loader's cache lacks the library %s", c->owner, path);
+    if (p->subject->role != ROLE_INPUT)
+        return;
+    if ((p->here->traits & ~p->there->traits & TRAIT_EXPIRED) != 0 && p->there->contents != 0 &&
+        gmtime_r(&(time_t){(time_t)p->here->expiry}, &utc) != NULL &&
+        strftime(day, sizeof day, "%Y-%m-%d", &utc) > 0)
+        REPORT(c, severity(p), path, "unlike on %s, the certificate %s expired on %s", c->owner,
+               p->here->real, day);
+    else if (has_use(p, USE_CODE) && p->there->capabilities != 0 && p->here->capabilities == 0 &&
+             p->here->contents != 0)
+        REPORT(c, severity(p), path, "the program %s lacks the file capabilities that it has on %s",
+               path, c->owner);
+    else if (has_use(p, USE_CODE) && (p->there->mode & ~p->here->mode & (S_ISUID | S_ISGID)) != 0)
+        REPORT(c, severity(p), path,
+               "the program %s lacks the setuid or setgid bit that it has on %s", path, c->owner);
+    else if (has_use(p, USE_CODE) && (p->here->traits & ~p->there->traits & TRAIT_EMPTY) != 0)
+        REPORT(c, severity(p), path, "the file %s is empty, unlike on %s", path, c->owner);
+    else
+        return;
+    p->is_settled = true;
+}
+
+/* ------------------------------------------------------------------ differences */
+
+static bool has_other_contents(const struct pair *p)
+{
+    return p->there->contents != 0 && p->here->contents != 0 &&
+           (p->there->contents != p->here->contents ||
+            p->there->capabilities != p->here->capabilities);
+}
+
+static bool leads_elsewhere(const struct pair *p)
+{
+    return p->subject->role == ROLE_LINK && is_present(p->there) && is_present(p->here) &&
+           strcmp(p->there->real, p->here->real) != 0 &&
+           (p->there->kind != PATH_FILE || p->here->kind != PATH_FILE || has_other_contents(p));
+}
+
+/* The link of a packaged library follows its version, which judge_contents() reports. */
+static void judge_link(struct comparison *c, struct pair *p)
+{
+    if (!leads_elsewhere(p) || strcmp(p->here->real, p->subject->path) == 0 ||
+        (place_is_packaged(p->there->real) && strstr(p->subject->path, ".so") != NULL))
+        return;
+    REPORT(c, FINDING_DIFFERS, p->subject->path,
+           "the symbolic link %s leads to %s, but on %s to %s", p->subject->path, p->here->real,
+           c->owner, p->there->real);
+    if (!has_use(p, USE_UNSURE) || p->there->kind == PATH_DIRECTORY)
+        for (struct pair *q = c->pairs; q < c->end; q++)
+            q->is_settled |= path_is_within(q->subject->path, p->there->real) &&
+                             strcmp(q->there->real, q->here->real) != 0;
+}
+
+/* Get what stands for the common cause of differences: the distribution's packages, or one
+ * application's directory such as /opt/shop. */
+static const char *cause_of(const struct comparison *c, const char *path)
+{
+    if (place_is_packaged(path))
+        return "/usr";
+    for (const char *up; !place_is_standard_directory(up = path_parent(path, c->out->a));)
+        path = up;
+    return path;
+}
+
+/* Settle the paths of the same cause as `first` for which `differs` holds. Returns a list of the
+ * first few, or NULL if there are so few that each is better named alone. */
+static const char *gather(struct comparison *c, struct pair *first,
+                          bool (*differs)(const struct pair *))
+{
+    const char *cause = cause_of(c, first->subject->path), *list = "", *last = "";
+    struct pair **members = arena_alloc(c->out->a, (size_t)(c->end - first) * sizeof(void *));
+    unsigned count = 0, files = 0;
+
+    for (struct pair *p = first; p < c->end; p++) {
+        const char *path = p->subject->path;
+
+        if (p->is_settled || !differs(p) || is_accepted(c, FINDING_DIFFERS, path) ||
+            strcmp(cause_of(c, path), cause) != 0)
+            continue;
+        members[count++] = p;
+        if (strcmp(path, last) != 0 && files++ < NAMED_FILES_MAX)
+            list = arena_printf(c->out->a, "%s%s%s", list, files > 1 ? ", " : "", path);
+        last = path;
+    }
+    if (files <= NAMED_FILES_MAX)
+        return NULL;
+    for (unsigned i = 0; i < count; i++)
+        members[i]->is_settled = true;
+    return arena_printf(c->out->a, "%s and %u more below %s", list, files - NAMED_FILES_MAX, cause);
+}
+
+static bool is_other_input(const struct pair *p)
+{
+    return p->subject->role == ROLE_INPUT && has_other_contents(p);
+}
+
+static void judge_contents(struct comparison *c, struct pair *p)
+{
+    const char *path = p->subject->path;
+
+    if (!is_other_input(p) || is_accepted(c, FINDING_DIFFERS, path))
+        return;
+    const char *list = gather(c, p, is_other_input);
+
+    if (list != NULL)
+        findings_note(c->out, FINDING_DIFFERS, path, "the files %s have other contents than on %s",
+                      list, c->owner);
+    else
+        findings_note(c->out, FINDING_DIFFERS, path, "the file %s has other contents than on %s",
+                      path, c->owner);
+}
+
+static void judge_own_contents(struct comparison *c, struct pair *p)
+{
+    const char *path = p->subject->path;
+
+    if ((p->here->traits & ~p->there->traits & TRAIT_OUTDATED) != 0)
+        REPORT(c, FINDING_DIFFERS, path, "the file %s is older than its source, unlike on %s", path,
+               c->owner);
+    if (!place_is_packaged(path))
+        judge_contents(c, p);
+}
+
+static void judge_additions(struct comparison *c, struct pair *p)
+{
+    const char *path = p->subject->path;
+
+    if (p->subject->role == ROLE_ABSENT && p->here->kind == PATH_FILE &&
+        p->there->kind == PATH_MISSING)
+        REPORT(c, FINDING_DIFFERS, path, "the file %s exists, unlike on %s", path, c->owner);
+    if (!has_use(p, USE_INCLUDES) || (p->there->allowed & R_OK) == 0)
+        return;
+    for (const char *name = p->here->entries, *end; (end = strchr(name, '/')) != NULL;
+         name = end + 1) {
+        if (slash_list_has(p->there->entries, name, (size_t)(end - name)))
+            continue;
+        const char *file = arena_printf(c->out->a, "%s/%.*s", path, (int)(end - name), name);
+        const char *suffix = path_suffix(file);
+
+        if (slash_list_has(p->subject->suffixes, suffix, strlen(suffix)) !=
+            has_use(p, USE_ANY_SUFFIX))
+            REPORT(c, FINDING_DIFFERS, file, "the file %s exists, unlike on %s", file, c->owner);
+    }
+}
+
+/* Servers refuse keys that others can read, and data directories that others can enter. A group's
+ * write bit often only follows the umask of whoever has copied the file. */
+static bool has_other_permissions(const struct pair *p)
+{
+    uint32_t changed = p->there->mode ^ p->here->mode;
+
+    if (!is_present(p->there) || p->there->kind != p->here->kind || p->subject->role == ROLE_LINK ||
+        p->subject->role == ROLE_OUTPUT_FILE || has_use(p, USE_PREPARED | USE_PRESENCE_ONLY))
+        return false;
+    return (changed &
+            ~(uint32_t)(S_IWUSR | (place_is_configuration(p->subject->path) ? 0 : S_IWGRP))) != 0 ||
+           strcmp(p->there->user, p->here->user) != 0 ||
+           strcmp(p->there->group, p->here->group) != 0;
+}
+
+static void judge_permissions(struct comparison *c, struct pair *p)
+{
+    const char *path = p->subject->path, *closed = p->here->closed_directory;
+
+    if (has_use(p, USE_NAMED) && closed[0] != '\0' && is_present(p->there) &&
+        p->there->closed_directory[0] == '\0' && !has_finding_within(c, closed))
+        REPORT(c, FINDING_DIFFERS, closed,
+               "other users may not enter the directory %s, unlike on %s", closed, c->owner);
+    if (!has_other_permissions(p) || is_accepted(c, FINDING_DIFFERS, path))
+        return;
+    const char *list = gather(c, p, has_other_permissions);
+
+    if (list != NULL)
+        findings_note(c->out, FINDING_DIFFERS, path, "%s have other owners or modes than on %s",
+                      list, c->owner);
+    else
+        findings_note(c->out, FINDING_DIFFERS, path,
+                      "the %s %s has the owner %s:%s and mode %04o, but on %s %s:%s and %04o",
+                      noun(p), path, p->here->user, p->here->group, p->here->mode, c->owner,
+                      p->there->user, p->there->group, p->there->mode);
+}
+
+/* ------------------------------------------------------------------ ports and hosts */
+
+/* Each node's copy of a file may name that node's own address. */
+static bool file_is_equal(const struct comparison *c, const char *path)
+{
+    for (const struct pair *p = c->pairs; p < c->end; p++)
+        if (p->subject->role == ROLE_INPUT && strcmp(p->subject->path, path) == 0)
+            return p->there->contents != 0 && p->there->contents == p->here->contents;
+    return path[0] == '\0';
+}
+
+static void compare_ports(struct comparison *c)
+{
+    for (const struct described_port *p = c->own->ports; p < c->own->ports + c->own->port_count;
+         p++)
+        if (p->state == LISTEN_PORT_TAKEN)
+            findings_note(c->out, FINDING_UNFIT, "", "another program uses %s port %u",
+                          p->is_udp ? "UDP" : "TCP", p->number);
+        else if (p->state == LISTEN_NO_ADDRESS && file_is_equal(c, p->named_in) &&
+                 (p->named_in[0] == '\0' || !is_accepted(c, FINDING_UNFIT, p->named_in)))
+            findings_note(c->out, FINDING_UNFIT, p->named_in,
+                          "the service listens on the address %s, which this node does not have",
+                          p->address);
+}
+
+/* DNS may know a name that /etc/hosts lacks, so this is only a notice. */
+static void compare_hosts(struct comparison *c)
+{
+    for (uint32_t i = 0; i < c->owners->host_count; i++) {
+        const struct described_host *there = &c->owners->hosts[i], *here = &c->own->hosts[i];
+
+        if (there->addresses != here->addresses)
+            REPORT(c, FINDING_DIFFERS, "/etc/hosts",
+                   "/etc/hosts has %s address for %s, unlike on %s",
+                   here->addresses == 0 ? "no" : "another", there->name, c->owner);
+    }
+}
+
+/* ------------------------------------------------------------------ the whole */
+
+static void pair_paths(struct comparison *c)
+{
+    c->pairs = arena_alloc(c->out->a, (c->owners->path_count + 1U) * sizeof *c->pairs);
+    c->end = c->pairs + c->owners->path_count;
+    for (uint32_t i = 0; i < c->owners->path_count; i++) {
+        const struct described_path *subject = &c->owners->paths[i];
+        struct pair *p = &c->pairs[i];
+
+        *p = (struct pair){subject, &subject->facts, &c->own->paths[i].facts, false};
+        p->is_settled = subject->role >= ROLE_COUNT || p->here->kind == PATH_UNKNOWN ||
+                        (!is_present(p->there) && p->there->kind != PATH_MISSING) ||
+                        is_accepted(c, FINDING_UNFIT, subject->path);
+        c->has_other_software |= leads_elsewhere(p) && place_is_packaged(p->there->real) &&
+                                 place_is_packaged(subject->path) &&
+                                 strstr(subject->path, "/bin/") != NULL;
+    }
+}
+
+void verdicts_find(const struct description *owners, const struct description *own,
+                   const char *owner, const struct acceptance *accepted, struct findings *out)
+{
+    /* A cause comes before its symptoms, which it settles. */
+    static void (*const judges[])(struct comparison *, struct pair *) = {
+        judge_broken_mount, judge_missing_mount,    judge_kind,        judge_needed_absence,
+        judge_needed_link,  judge_access,           judge_supplies,    judge_lost_ability,
+        judge_link,         judge_own_contents,     judge_additions,   judge_empty_directory,
+        judge_other_mount,  judge_doubtful_absence, judge_permissions, judge_contents,
+    };
+    struct comparison c = {
+        .owners = owners, .own = own, .owner = owner, .accepted = accepted, .out = out};
+
+    pair_paths(&c);
+    compare_accounts(&c);
+    compare_hosts(&c);
+    for (unsigned i = 0; i < COUNT(judges); i++) {
+        for (struct pair *p = c.pairs; p < c.end; p++) {
+            out->topic = p->subject->role == ROLE_OUTPUT_DIRECTORY ? "writes" : "files";
+            if (!p->is_settled)
+                judges[i](&c, p);
+        }
+    }
+    out->topic = "files";
+    out->topic = "ports";
+    compare_ports(&c);
+}
