@@ -102,7 +102,7 @@ static uint64_t masked_block_start(const struct log_index *index, size_t block)
  * that ever misses a rotation, positions are off, but secrets are masked all the same. */
 static uint64_t hash_indexed_content(const struct log_masked *f)
 {
-    uint64_t end = (uint64_t)indexed_block_count(f->index) * BLOCK_BYTES, digest;
+    uint64_t end = (uint64_t)indexed_block_count(f->index) * BLOCK_BYTES;
     [[gnu::cleanup(bytes_release)]] struct bytes all = BYTES_INIT;
 
     bytes_append(&all, &f->begins_cut, sizeof f->begins_cut);
