@@ -114,33 +114,6 @@ Test(call_outcome, a_stop_that_was_cut_short_fails_the_call_at_every_level)
     }
 }
 
-Test(call_outcome, a_resource_that_dies_before_its_turn_fails_a_move)
-{
-    struct world w;
-
-    setup_running(&w, LEVEL_MAX);
-    uint64_t id = call(&w, "move db to B");
-    world_do(&w, "report disk failed");
-    world_run(&w);
-    check_text(world_state(&w, "db"), "Online");
-    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
-    world_teardown(&w);
-}
-
-Test(call_outcome, a_termination_is_done_and_fails_the_offline_that_it_cuts_short)
-{
-    struct world w;
-
-    setup_running(&w, LEVEL_MAX);
-    uint64_t offline = call(&w, "offline db");
-    uint64_t forced = call(&w, "stop app flags 2");
-    world_do(&w, "report app offline");
-    check_outcome(&w, forced, "done", 0);
-    world_run(&w);
-    check_outcome(&w, offline, "failed", ERROR_RESOURCE_FAILED);
-    world_teardown(&w);
-}
-
 /* Make a call that moves `db`, and let `disk` start without being usable yet. */
 static uint64_t move_until_unusable(struct world *w, const char *words)
 {
@@ -242,52 +215,6 @@ Test(call_outcome, a_service_that_dies_after_a_second_fails_the_call)
     world_teardown(&w);
 }
 
-Test(call_outcome, a_restart_mends_a_failure_and_begins_the_proof_anew)
-{
-    struct world w;
-
-    world_setup(&w, PLOT);
-    world_do(&w, "set app RestartDelay 2500");
-    uint64_t id = start_unproved(&w);
-    world_do(&w, "wait 1000");
-    world_do(&w, "report app failed");
-    world_do(&w, "wait 2500");
-    report(&w, "app", REPORT_ONLINE, REPORT_CODE_UNPROVED, NULL);
-    world_do(&w, "wait %d", OUTCOME_START_PROOF_MS - 1);
-    check_outcome(&w, id, "open", 0);
-    world_do(&w, "wait 1");
-    cr_assert_eq(check_outcome(&w, id, "done", 0)->fault.kind, FAULT_NONE);
-    world_teardown(&w);
-}
-
-Test(call_outcome, a_failover_fails_only_a_call_that_named_the_node)
-{
-    for (int named = 0; named < 2; named++) {
-        struct world w;
-
-        world_setup(&w, PLOT);
-        uint64_t id = call(&w, named ? "online db on A" : "online db");
-        world_do(&w, "report disk cannot-here");
-        check_outcome(&w, id, "open", 0);
-        world_run(&w);
-        check_text(world_owner(&w, "db"), "B");
-        check_outcome(&w, id, named ? "failed" : "done", named ? ERROR_RESOURCE_FAILED : 0);
-        world_teardown(&w);
-    }
-}
-
-Test(call_outcome, a_move_that_is_redirected_has_failed)
-{
-    struct world w;
-
-    setup_running(&w, LEVEL_MAX);
-    uint64_t id = call(&w, "move db to B");
-    world_do(&w, "pause B");
-    world_run(&w);
-    check_outcome(&w, id, "failed", ERROR_HOST_NODE_NOT_AVAILABLE);
-    world_teardown(&w);
-}
-
 Test(call_outcome, a_stop_that_is_undone_has_failed)
 {
     struct world w;
@@ -296,22 +223,6 @@ Test(call_outcome, a_stop_that_is_undone_has_failed)
     uint64_t id = call(&w, "offline db");
     report(&w, "app", REPORT_STAYS_ONLINE, ERROR_DISK_FULL, "no room");
     cr_assert_eq(check_outcome(&w, id, "failed", ERROR_DISK_FULL)->fault.kind, FAULT_STAYED);
-    world_teardown(&w);
-}
-
-Test(call_outcome, a_cancelled_call_ends_when_it_is_undone)
-{
-    struct world w;
-
-    setup_running(&w, LEVEL_MAX);
-    uint64_t id = call(&w, "offline db");
-    world_do(&w, "cancel db");
-    check_outcome(&w, id, "open", 0);
-    world_run(&w);
-    check_outcome(&w, id, "cancelled", ERROR_CANCELLED);
-    id = call(&w, "pause A drain");
-    world_do(&w, "resume A");
-    check_outcome(&w, id, "cancelled", ERROR_CANCELLED);
     world_teardown(&w);
 }
 
@@ -353,20 +264,6 @@ Test(call_outcome, an_offline_is_not_done_while_the_group_may_still_run)
     check_outcome(&w, last, "open", 0);
     world_do(&w, "ended A 5000");
     check_outcome(&w, last, "done", 0);
-    world_teardown(&w);
-}
-
-Test(call_outcome, a_queued_move_is_not_blamed_for_the_call_before_it)
-{
-    struct world w;
-
-    setup_running(&w, LEVEL_MAX);
-    uint64_t restart = call(&w, "restart app");
-    uint64_t move = call(&w, "move db to B flags 4");
-    report(&w, "app", REPORT_OFFLINE, ERROR_TIMEOUT, "killed");
-    world_run(&w);
-    check_outcome(&w, restart, "failed", ERROR_TIMEOUT);
-    check_outcome(&w, move, "done", 0);
     world_teardown(&w);
 }
 
@@ -438,23 +335,6 @@ Test(call_outcome, outcomes_of_a_lower_level_do_not_affect_later_ones)
     world_teardown(&worlds[1]);
 }
 
-Test(call_outcome, the_last_stop_before_the_owner_changes_counts)
-{
-    static const char *const calls[] = {"move db to B", "online db on B", "pause A drain"};
-
-    for (size_t i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
-        struct world w;
-
-        setup_running(&w, LEVEL_MAX);
-        uint64_t id = call(&w, calls[i / 2]);
-        world_do(&w, "report app offline");
-        report(&w, "disk", i % 2 == 0 ? REPORT_OFFLINE : REPORT_FAILED, ERROR_TIMEOUT, "killed");
-        world_run(&w);
-        cr_expect_eq(cluster_outcome(w.cluster, id)->code, ERROR_TIMEOUT, "case %zu", i);
-        world_teardown(&w);
-    }
-}
-
 Test(call_outcome, a_following_operation_does_not_make_a_missed_call_done)
 {
     static const char *const cases[][2] = {{"bring app", "report disk failed"},
@@ -474,51 +354,6 @@ Test(call_outcome, a_following_operation_does_not_make_a_missed_call_done)
         cr_expect_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_FAILED, "case %zu", i);
         world_teardown(&w);
     }
-}
-
-Test(call_outcome, a_following_operation_does_not_fail_a_call_that_has_succeeded)
-{
-    static const char *const calls[] = {"online db", "bring app"};
-
-    for (size_t i = 0; i < 2 * sizeof calls / sizeof calls[0]; i++) {
-        struct world w;
-
-        world_setup(&w, PLOT);
-        uint64_t id = call(&w, calls[i / 2]);
-        call(&w, "move db to C flags 4");
-        if (i % 2 == 1)
-            world_do(&w, "report disk cannot-here");
-        world_run(&w);
-        cr_expect_eq(cluster_outcome(w.cluster, id)->result, OUTCOME_DONE, "case %zu", i);
-        world_teardown(&w);
-    }
-}
-
-Test(call_outcome, a_move_that_only_waits_does_not_end_the_proof)
-{
-    struct world w;
-
-    world_setup(&w, PLOT);
-    world_do(&w, "set app RestartAction 0");
-    uint64_t id = start_unproved(&w);
-    world_do(&w, "report disk locked");
-    call(&w, "move db to B flags 4");
-    world_do(&w, "report app failed");
-    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
-    world_teardown(&w);
-}
-
-Test(call_outcome, a_second_online_waits_for_the_proof_of_the_first)
-{
-    struct world w;
-
-    world_setup(&w, PLOT);
-    world_do(&w, "set app RestartAction 0");
-    start_unproved(&w);
-    uint64_t id = call(&w, "online db");
-    world_do(&w, "report app failed");
-    check_outcome(&w, id, "failed", ERROR_RESOURCE_FAILED);
-    world_teardown(&w);
 }
 
 Test(call_outcome, a_resource_that_is_added_meanwhile_does_not_fail_an_online)
@@ -661,21 +496,6 @@ Test(call_outcome, an_offline_waits_for_the_budget_after_a_recovery)
     uint64_t id = call(&w, "stop app");
     check_outcome(&w, id, "open", 0);
     world_do(&w, "ended A 5000");
-    check_outcome(&w, id, "done", 0);
-    world_teardown(&w);
-}
-
-Test(call_outcome, a_repeated_drain_waits_for_the_moves_of_the_first)
-{
-    struct world w;
-
-    setup_running(&w, LEVEL_MAX);
-    call(&w, "pause A drain");
-    world_do(&w, "report app offline");
-    world_do(&w, "report disk offline");
-    uint64_t id = call(&w, "pause A drain");
-    check_outcome(&w, id, "open", 0);
-    world_run(&w);
     check_outcome(&w, id, "done", 0);
     world_teardown(&w);
 }

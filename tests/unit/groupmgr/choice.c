@@ -12,7 +12,7 @@ struct node_record *choice_of(struct world *w, const char *node)
     return node_record(world_node(w, node));
 }
 
-const char *choice_text(struct world *w, const struct candidate *candidates, unsigned count)
+static const char *choice_text(struct world *w, const struct candidate *candidates, unsigned count)
 {
     bytes_clear(&w->text);
     for (unsigned i = 0; i < count; i++) {
@@ -30,28 +30,12 @@ const char *choice_text(struct world *w, const struct candidate *candidates, uns
     return (const char *)w->text.data;
 }
 
-const char *choice_kept(struct world *w, const char *group)
-{
-    const struct placement *p = &world_group(w, group)->placement;
-
-    return choice_text(w, p->candidates, p->candidate_count);
-}
-
 const char *choice_now(struct world *w, const char *group, const struct question *q)
 {
     struct decision d;
 
     placement_choose(w->cluster, choice_group(w, group), q, &d);
     return choice_text(w, d.candidates, d.candidate_count);
-}
-
-const char *choice_node(struct world *w, const char *group, const struct question *q)
-{
-    struct decision d;
-    const struct node_record *n = placement_choose(w->cluster, choice_group(w, group), q, &d);
-
-    cr_assert_eq(n != NULL, placement_exists(w->cluster, choice_group(w, group), q));
-    return n != NULL ? n->node.name : "-";
 }
 
 uint64_t choice_used(struct world *w, const char *node, const char *quantity)

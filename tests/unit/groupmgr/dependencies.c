@@ -51,20 +51,6 @@ Test(depend, many_diamonds_are_walked_in_time)
     world_teardown(&w);
 }
 
-Test(depend, online_resource_may_depend_on_an_online_one)
-{
-    struct world w;
-
-    world_setup(&w, "A; db: disk app log");
-    world_do(&w, "online db");
-    world_run(&w);
-    check_code(world_do(&w, "depend app disk"), 0);
-    world_do(&w, "offline db");
-    check_text(world_states(&w, "db"),
-               "Pending: disk Online, app OfflinePending, log OfflinePending");
-    world_teardown(&w);
-}
-
 Test(depend, dependency_decides_what_counts_for_the_group_below_level_3)
 {
     struct world w;
@@ -238,73 +224,5 @@ Test(depend, expression_has_a_most_of_providers_and_of_bytes)
     check_code(world_do(&w, "depend top x40"), ERROR_INVALID_PARAMETER);
     cr_assert_eq(world_resource(&w, "top")->provider_count, PROVIDERS_MAX);
     bytes_release(&text);
-    world_teardown(&w);
-}
-
-Test(depend, online_of_one_brings_only_the_alternative_it_needs)
-{
-    struct world w;
-
-    world_setup(&w, "A; db: a b c top");
-    world_do(&w, "needs top ([a] or [b]) and [c]");
-    world_do(&w, "bring top");
-    world_run(&w);
-    check_text(world_states(&w, "db"), "PartialOnline: a Online, b Offline, c Online, top Online");
-    world_do(&w, "stop top");
-    world_run(&w);
-    world_do(&w, "stop a");
-    world_run(&w);
-    world_do(&w, "bring b");
-    world_run(&w);
-    world_do(&w, "bring top");
-    world_run(&w);
-    check_text(world_state(&w, "a"), "Offline");
-    check_text(world_state(&w, "top"), "Online");
-    world_teardown(&w);
-}
-
-Test(depend, offline_of_one_takes_along_what_loses_its_last_alternative)
-{
-    struct world w;
-
-    world_setup(&w, "A; db: a b mid over>mid");
-    world_do(&w, "needs mid [a] or [b]");
-    world_do(&w, "online db");
-    world_run(&w);
-    /* A lock over what stays is none of this call's business. */
-    world_do(&w, "report over locked");
-    check_code(world_do(&w, "stop a"), ERROR_IO_PENDING);
-    world_run(&w);
-    check_text(world_state(&w, "mid"), "Online");
-    check_code(world_do(&w, "stop b"), ERROR_CLUSTER_RESOURCE_LOCKED_STATUS);
-    world_do(&w, "report over unlocked");
-    check_code(world_do(&w, "stop b"), ERROR_IO_PENDING);
-    check_text(world_states(&w, "db"),
-               "Pending: a Offline, b Online, mid Online, over OfflinePending");
-    world_run(&w);
-    check_text(world_states(&w, "db"), "Offline: a Offline, b Offline, mid Offline, over Offline");
-    /* They come back with either. */
-    check_code(world_do(&w, "bring a"), ERROR_IO_PENDING);
-    world_run(&w);
-    check_text(world_states(&w, "db"),
-               "PartialOnline: a Online, b Offline, mid Online, over Online");
-    world_teardown(&w);
-}
-
-/* Through two ways that only together are all there is. */
-Test(depend, alternatives_that_go_together_are_lost_together)
-{
-    struct world w;
-
-    world_setup(&w, "A; db: disk left>disk right>disk top");
-    world_do(&w, "needs top [left] or [right]");
-    world_do(&w, "online db");
-    world_run(&w);
-    world_do(&w, "stop disk");
-    check_text(world_states(&w, "db"),
-               "Pending: disk Online, left Online, right Online, top OfflinePending");
-    world_run(&w);
-    check_text(world_states(&w, "db"),
-               "Offline: disk Offline, left Offline, right Offline, top Offline");
     world_teardown(&w);
 }

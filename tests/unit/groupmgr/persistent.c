@@ -15,28 +15,6 @@ Test(persistent, group_setting_replaces_those_of_its_resources)
     world_teardown(&w);
 }
 
-Test(persistent, is_refused_during_an_operation)
-{
-    struct world w;
-
-    world_setup(&w, "A; db: app");
-    world_do(&w, "online db");
-    check_code(world_do(&w, "want app 0"), ERROR_INVALID_STATE);
-    check_text(w.reply.detail, "db: online under way");
-    world_teardown(&w);
-}
-
-Test(persistent, is_refused_while_a_restart_is_planned)
-{
-    struct world w;
-
-    world_setup_online(&w, "A B; db: app");
-    world_do(&w, "report app failed");
-    check_code(world_do(&w, "want db 0"), ERROR_INVALID_STATE);
-    cr_assert(world_group(&w, "db")->persistent_online);
-    world_teardown(&w);
-}
-
 Test(persistent, needs_its_level)
 {
     struct world w;

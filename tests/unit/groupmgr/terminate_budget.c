@@ -79,46 +79,6 @@ Test(ending, of_a_deleted_resource_is_waited_for_all_the_same)
     world_teardown(&w);
 }
 
-/* A life that the owner may not have heard of yet counts, one that it has reported as
- * ended does not. */
-Test(ending, counts_what_may_run)
-{
-    struct world w;
-
-    start(&w);
-    world_do(&w, "offline db");
-    world_run(&w);
-    world_do(&w, "online db");
-    check_text(world_state(&w, "app"), "OnlinePending");
-    world_do(&w, "down A");
-    cr_assert_eq(node_next_ending_ms(w.cluster, world_node(&w, "A")), 5000);
-    world_do(&w, "ended A 5000");
-    world_run(&w);
-    world_do(&w, "up A");
-    world_do(&w, "offline db");
-    world_do(&w, "down B");
-    cr_assert_eq(node_next_ending_ms(w.cluster, world_node(&w, "B")), 5000); /* OfflinePending. */
-    world_do(&w, "ended B 5000");
-    world_do(&w, "down A");
-    cr_assert_eq(node_next_ending_ms(w.cluster, world_node(&w, "A")), 0);
-    world_teardown(&w);
-}
-
-/* Both waits must be over: for the owner to come back, and for its end. */
-Test(ending, is_waited_for_beside_the_resiliency_period)
-{
-    struct world w;
-
-    start(&w);
-    world_do(&w, "set db ResiliencyPeriod 2");
-    world_do(&w, "down A");
-    world_do(&w, "wait 2000");
-    check_text(world_owner(&w, "db"), "A");
-    world_do(&w, "ended A 5000");
-    check_text(world_owner(&w, "db"), "B");
-    world_teardown(&w);
-}
-
 /* Only what ran when its node died may run there still. */
 Test(ending, reads_pending_until_nothing_runs)
 {

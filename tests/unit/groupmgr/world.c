@@ -92,17 +92,6 @@ const struct node *world_node(const struct world *w, const char *name)
     return n;
 }
 
-const struct event *world_operation_event(const struct world *w, uint64_t id)
-{
-    const struct event *found = NULL;
-
-    for (unsigned i = 0; i < cluster_event_count(w->cluster); i++)
-        if (cluster_event(w->cluster, i)->operation == id &&
-            cluster_event(w->cluster, i)->object == OBJECT_GROUP)
-            found = cluster_event(w->cluster, i);
-    return found;
-}
-
 const char *world_owner(struct world *w, const char *group)
 {
     return cluster_node(w->cluster, world_group(w, group)->owner)->name;
@@ -414,38 +403,12 @@ uint32_t world_do(struct world *w, const char *format, ...)
 
 /* ------------------------------------------------------------------ owners */
 
-static bool is_broken(const struct world *w, const char *resource)
-{
-    for (unsigned i = 0; i < WORLD_BROKEN_MAX; i++)
-        if (w->broken[i] != NULL && strcmp(w->broken[i], resource) == 0)
-            return true;
-    return false;
-}
-
-void world_break(struct world *w, const char *resource)
-{
-    unsigned i = 0;
-
-    while (w->broken[i] != NULL)
-        cr_assert(++i < WORLD_BROKEN_MAX);
-    w->broken[i] = xstrdup(resource);
-}
-
-void world_mend(struct world *w, const char *resource)
-{
-    for (unsigned i = 0; i < WORLD_BROKEN_MAX; i++)
-        if (w->broken[i] != NULL && strcmp(w->broken[i], resource) == 0) {
-            free(w->broken[i]);
-            w->broken[i] = NULL;
-        }
-}
-
 /* What the owner would say of `r` now; 0: nothing. */
-static enum report_event word_of_owner(const struct world *w, const struct resource *r)
+static enum report_event word_of_owner(const struct resource *r)
 {
     bool pending = r->state == RESOURCE_ONLINE_PENDING || r->state == RESOURCE_OFFLINE_PENDING;
 
-    if (r->fail_requested || (pending && is_broken(w, r->name)))
+    if (r->fail_requested)
         return REPORT_FAILED;
     if (!pending)
         return (enum report_event)0;
@@ -467,7 +430,7 @@ unsigned world_step(struct world *w)
         for (count = 0; (g = cluster_next_group(w->cluster, g)) != NULL;)
             for (unsigned i = 0; g->owner == n->id && i < g->resource_count; i++) {
                 const struct resource *r = g->resources[i];
-                enum report_event event = word_of_owner(w, r);
+                enum report_event event = word_of_owner(r);
 
                 if (event != 0 && count < 256)
                     reports[count++] = (struct report){r->id, r->operation, event, 0, NULL};
@@ -552,8 +515,6 @@ void world_setup_at_level(struct world *w, uint32_t level, const char *plot)
 void world_teardown(struct world *w)
 {
     cluster_free(w->cluster);
-    for (unsigned i = 0; i < WORLD_BROKEN_MAX; i++)
-        free(w->broken[i]);
     bytes_release(&w->story);
     bytes_release(&w->text);
 }
@@ -570,11 +531,6 @@ void world_setup_online(struct world *w, const char *plot)
         world_run(w);
     }
     world_story(w);
-}
-
-uint32_t world_node_status(const struct world *w, const char *node)
-{
-    return node_status(w->cluster, world_node(w, node));
 }
 
 unsigned world_moving(const struct world *w)

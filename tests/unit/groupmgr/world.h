@@ -11,15 +11,12 @@
 #include "base/memory.h"
 #include "groupmgr/groupmgr.h"
 
-enum { WORLD_BROKEN_MAX = 8, WORLD_OFFLINES_MAX = 64 };
-
 struct world {
     struct cluster *cluster;
     uint64_t now_ms;
-    struct reply reply;             /* Of the last command. */
-    char *broken[WORLD_BROKEN_MAX]; /* Resources that fail instead of doing as told. */
-    struct bytes story;             /* One line per event since world_story(). */
-    struct bytes text;              /* What the last world_...() returned. */
+    struct reply reply; /* Of the last command. */
+    struct bytes story; /* One line per event since world_story(). */
+    struct bytes text;  /* What the last world_...() returned. */
 };
 
 /* "A B C; db prefers A B: disk ip app>disk,ip; web" makes three nodes that are
@@ -59,9 +56,6 @@ uint32_t world_do(struct world *w, const char *format, ...) __attribute__((forma
  * reports. Then again until nothing is left to do. */
 unsigned world_step(struct world *w);
 void world_run(struct world *w);
-/* From now on `resource` fails whatever it is told; world_mend() ends that. */
-void world_break(struct world *w, const char *resource);
-void world_mend(struct world *w, const char *resource);
 
 const char *world_owner(struct world *w, const char *group);
 /* What a resource depends on: "[a] or [b]". */
@@ -73,11 +67,7 @@ const char *world_states(struct world *w, const char *group);
 /* What has happened since the last call, as text: valid until the next one. */
 const char *world_story(struct world *w);
 
-/* The last event kept that tells of the operation with that id; NULL. */
-const struct event *world_operation_event(const struct world *w, uint64_t id);
-
-/* enum node_status bits; how many groups are being moved. */
-uint32_t world_node_status(const struct world *w, const char *node);
+/* How many groups are being moved. */
 unsigned world_moving(const struct world *w);
 
 const struct group *world_group(const struct world *w, const char *name);
