@@ -86,13 +86,11 @@ const ACTIONS = {
         says: p => `Stop ${p.name}`,
         means: () => 'Its dependents stop, too. It stays offline until somebody starts it.',
         options: [{
-                flag: 2,
-                text: 'Terminate it at once, without a graceful stop',
-                words: ['--force'],
-                dangerous: true,
-            },
-            IGNORE_LOCKED,
-        ],
+            flag: 2,
+            text: 'Terminate it at once, without a graceful stop',
+            words: ['--force'],
+            dangerous: true,
+        }, IGNORE_LOCKED],
     },
     'resource.restart': {
         route: 'resources/restart',

@@ -133,7 +133,7 @@ export const read = (target, ms) =>
  */
 export const peek = url => within(PEEK_MS, signal =>
     fetch(url, { headers: { Prefer: 'status=200' }, credentials: 'omit', signal })
-    .then(response => response.json()).catch(() => null));
+        .then(response => response.json()).catch(() => null));
 
 /** @type {(ms: number) => Promise<void>} */
 export const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));

@@ -34,8 +34,8 @@ function buttons(item) {
     if (state.atMs !== null)
         return null;
     return [
-        calls.filter(call => !actionOf(call).dangerous)
-        .map((call, i) => offer(call, item.severity === 'critical' && i === 0 ? 'main' : 'link')),
+        calls.filter(call => !actionOf(call).dangerous).map((call, i) =>
+            offer(call, item.severity === 'critical' && i === 0 ? 'main' : 'link')),
         item.kind === 'cluster-maintenance' && !item.does && clusterMaintenanceButton(false),
         item.kind === 'cluster-stopped' && startClusterButton(),
         hasTrait(item, 'awaits-adoption') && adoptButton(),

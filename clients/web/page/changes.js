@@ -16,9 +16,8 @@ async function listen(signal, changed) {
     const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
     let unread = '';
 
-    for (let piece;
-        (piece = await reader?.read())?.value !== undefined;) {
-        const lines = (unread + piece?.value).split('\n');
+    for (let piece = await reader?.read(); piece?.done === false; piece = await reader?.read()) {
+        const lines = (unread + piece.value).split('\n');
         unread = lines.pop() ?? '';
         const last = lines.filter(line => line.startsWith('data:')).at(-1);
         if (last)

@@ -78,5 +78,5 @@ function zone(ms) {
  */
 export function timeOfDay(ms) {
     const [day, time] = localTime(ms).slice(0, 19).split('T');
-    return `${localTime(presentMs()).startsWith(day) ? '' : day + ' '}${time} ${zone(ms)}`;
+    return `${localTime(presentMs()).startsWith(day) ? '' : `${day} `}${time} ${zone(ms)}`;
 }

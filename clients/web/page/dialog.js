@@ -51,7 +51,8 @@ function writeAddress() {
 
 /** Closes all dialogs, and leaves the address as it is. */
 export function dropDialogs() {
-    [...dialogs.values()].reverse().forEach(({ drop }) => drop());
+    for (const { drop } of [...dialogs.values()].reverse())
+        drop();
 }
 
 export function closeDialogs() {
@@ -98,8 +99,8 @@ export function openDialog(content) {
             return;
         const asked = question;
         const [got, said] = await content.load().then(
-            loaded => /** @type {const} */ ([loaded, '']),
-            error => /** @type {const} */ ([null, problemOf(error).message]));
+            loaded => /** @type {const} */([loaded, '']),
+            error => /** @type {const} */([null, problemOf(error).message]));
         if (asked === question)
             [answer, failure] = [got, said];
         redraw();

@@ -26,7 +26,8 @@ export const h = (tag, props = {}, ...children) => ({ tag, props, children });
 /** @type {(view: View, flat: (Tag|string)[]) => (Tag|string)[]} */
 function flatten(view, flat) {
     if (Array.isArray(view))
-        view.forEach(part => flatten(part, flat));
+        for (const part of view)
+            flatten(part, flat);
     else if (typeof view === 'function')
         flatten(view(), flat);
     else if (view)
@@ -90,7 +91,8 @@ function match(parent, views) {
             spare.set(key, [child]);
     }
     const kept = views.map(view => spare.get(keyOf(view))?.pop());
-    spare.forEach(children => children.forEach(child => child.remove()));
+    for (const child of [...spare.values()].flat())
+        child.remove();
     return kept;
 }
 
@@ -106,7 +108,7 @@ export function patch(parent, view) {
     views.forEach((wanted, i) => {
         const child = kept[i] ?? create(wanted);
         if (typeof wanted !== 'string')
-            update( /** @type {Element} */ (child), wanted);
+            update(/** @type {Element} */(child), wanted);
         else if (child.textContent !== wanted)
             child.textContent = wanted;
         if (child === next)
@@ -120,7 +122,7 @@ export function patch(parent, view) {
  * Returns an element of index.html.
  * @type {(id: string) => HTMLElement}
  */
-export const byId = id => /** @type {HTMLElement} */ (document.getElementById(id));
+export const byId = id => /** @type {HTMLElement} */(document.getElementById(id));
 
 /**
  * Returns a function that gives the focus back to what has it now, if it was lost meanwhile. A

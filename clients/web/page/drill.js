@@ -35,8 +35,9 @@ function resultOutcome({ outcome, text, warnings, groups = [] }) {
 
     return {
         mark: outcome === 'done' ? 'ok' : outcome === 'failed' ? 'critical' : 'warning',
-        text: [outcome === 'done' ? `Done: ${ended(text)}` : sentence(text),
-            ...told.slice(0, GROUPS_TOLD).map(groupText), ...more
+        text: [
+            outcome === 'done' ? `Done: ${ended(text)}` : sentence(text),
+            ...told.slice(0, GROUPS_TOLD).map(groupText), ...more,
         ].join(' '),
         warning: warningText(warnings),
     };

@@ -109,7 +109,7 @@ class ResourceForm extends Form {
         const common = [
             namesSetting('possible', 'Possible nodes', ownerNames(),
                 this.table.possible?.length === 0 ? 'At present it may run on no node.' :
-                'With none chosen, it may run on every node.'),
+                    'With none chosen, it may run on every node.'),
             ...settingsOf(ofType.filter(({ name }) => CHECKS.includes(name))),
             ...settingsOf(shared),
         ];

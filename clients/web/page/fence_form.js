@@ -26,8 +26,9 @@ const OWN_FIELDS = [
     ['FenceTimeout', 'Milliseconds before a call of the agent is killed.', 'computed'],
     ['FenceRetries', 'Additional attempts.', '1'],
     ['FenceDelay', 'Milliseconds to wait before the device is used.', '0'],
-].map(([name, help, placeholder]) =>
-    ({ name, label: name, help, placeholder, check: checkNumber }));
+].map(([name, help, placeholder]) => ({
+    name, label: name, help, placeholder, check: checkNumber,
+}));
 
 /** @type {(text?: string) => string[]} */
 const linesOf = (text = '') => text.split('\n').map(line => line.trim()).filter(Boolean);
@@ -117,7 +118,7 @@ function showForm({ name, agent, parameters }, xml, index, trouble = '') {
             h('p.quiet', {}, h('code', {}, agent), ': ',
                 sentence(xml?.documentElement.getAttribute('shortdesc') ?? ''),
                 isNew ? ' Outlets come next, in the levels of each node.' :
-                ' Hidden values stay unless you change them. An emptied field is removed.'),
+                    ' Hidden values stay unless you change them. An emptied field is removed.'),
             !xml && note('warning', sentence(trouble || 'The agent lists no parameters')),
         ],
         fields: () => first,

@@ -175,8 +175,9 @@ const ABOUT = 'A fence device powers off a lost node before its groups start els
 
 export function showFencing() {
     /** @type {() => Promise<Fencing>} */
-    const load = async () =>
-        ({ index: (await readLatest('/cluster')).changed_index, ...await readLatest('/fencing') });
+    const load = async () => ({
+        index: (await readLatest('/cluster')).changed_index, ...await readLatest('/fencing'),
+    });
 
     openPage('fencing', 'Fencing', ABOUT, {
         load,

@@ -30,7 +30,7 @@ export function foundView(overview) {
         found.slice(0, HITS_NAMED).map(({ group, where }) => h(
             'span', { key: group.name }, mark(group.mark),
             state.atMs === null ? button(group.name, () => showGroup(group.name), 'link') :
-            group.name, ` on ${where}`)),
+                group.name, ` on ${where}`)),
     ];
 }
 

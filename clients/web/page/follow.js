@@ -70,7 +70,8 @@ async function readPresent() {
     /** @type {Overview} */
     const overview = await read(path`/overview?known=${[...had.keys()].join('.')}`, PATIENCE_MS);
 
-    overview.nodes?.forEach(node => node.groups ??= had.get(node.digest));
+    for (const node of overview.nodes ?? [])
+        node.groups ??= had.get(node.digest);
     return overview;
 }
 

@@ -223,5 +223,5 @@ function fieldView(form, field) {
     const control = controlView(form, field, common);
     return h('div.field', { key },
         kind === 'check' ? h('label.choice', {}, control, label) : //
-        [h('label', { for: id }, label), control], notes);
+            [h('label', { for: id }, label), control], notes);
 }

@@ -65,8 +65,8 @@ function groupElement(look, group, props, ...content) {
 /** @type {(resources: GroupBrief['resources'], group: GroupBrief) => View} */
 const resourcesView = (resources, group) => resources?.length && h(
     'span.resources', {},
-    resources.slice(0, RESOURCES_SHOWN).map(resource => h(
-        'span', {}, resource.mark !== 'ok' && (resource.mark !== 'off' || group.mark !== 'off') &&
+    resources.slice(0, RESOURCES_SHOWN).map(resource => h('span', {},
+        resource.mark !== 'ok' && (resource.mark !== 'off' || group.mark !== 'off') &&
         mark(resource.mark), resource.name, resource.maintenance && ' (maintenance)',
         resource.locked && ' (locked)',
         resource.promoted && h('strong', {}, ' (promoted)'),
@@ -90,7 +90,7 @@ const tile = (group, i) => groupElement(
 /** @type {(event: KeyboardEvent) => void} */
 function moveFocus(event) {
     const all = [... /** @type {HTMLElement} */ (event.currentTarget).querySelectorAll('button')];
-    const at = all.findIndex(element => element === event.target);
+    const at = all.indexOf(/** @type {HTMLButtonElement} */(event.target));
     const perRow = all.filter(element => element.offsetTop === all[0].offsetTop).length;
     /** @type {Record<string, number>} */
     const goals = {

@@ -153,7 +153,7 @@ function showDefinition(name, version) {
         title: guest => [
             `The definition of ${name}`, guest && h('span.quiet', {}, ` version ${guest.version}`),
         ],
-        load: () => /** @type {Promise<answers.GuestDefinition>} */ (read(target)),
+        load: () => /** @type {Promise<answers.GuestDefinition>} */(read(target)),
         body: guest => [
             h('pre.log', { 'tabindex': 0, 'role': 'group', 'aria-label': 'XML' }, guest.xml),
             !version && versionsView(name, guest),

@@ -37,7 +37,7 @@ export function barView({ name, node, leader }) {
 /** @type {(overview: Overview) => View} */
 export const verdictView = ({ verdict }) =>
     verdict ? [mark(verdict.mark), h('span', {}, verdict.text)] :
-    h('span.quiet', {}, state.overview ? 'The node reported no status' : 'Asking the cluster…');
+        h('span.quiet', {}, state.overview ? 'The node reported no status' : 'Asking the cluster…');
 
 /** @type {(part: number|undefined, all: number|undefined, noun: string) => string} */
 const share = (part, all, noun) =>
@@ -71,7 +71,7 @@ export function factsView({ counts, quorum, node, copy, tiebreaker }) {
     }
     return counts && [
         counts.groups === 0 ? h('li', {}, 'No groups') :
-        h('li', {}, share(counts.groups_as_wanted, counts.groups, 'group'), ' healthy'),
+            h('li', {}, share(counts.groups_as_wanted, counts.groups, 'group'), ' healthy'),
         h('li', {}, share(counts.nodes_up, counts.nodes, 'node'), ' up'),
         witnessView(tiebreaker),
         isLive() && riskView(),

@@ -189,8 +189,8 @@ export function visitorView() {
         (state.anybody === 'operate' || state.anybody === 'full') &&
         h('span', { id: 'anybody' }, mark('warning'), 'Anybody may act here, without a login'),
         session.operates ? operatesView(session.name, session.operates) :
-        h('span.quiet.wide', {}, session.name, session.role === 'read' && ' (may only read)'),
+            h('span.quiet.wide', {}, session.name, session.role === 'read' && ' (may only read)'),
         session.kind === 'anonymous' ? button('Log in', () => showForm('')) :
-        button('Log out', logOut),
+            button('Log out', logOut),
     ];
 }

@@ -121,8 +121,8 @@ const networksView = ({ networks, index }) => listView(
                 ],
                 ROLES.get(String(role)) ?? role,
                 [...interfaces ?? []].sort(byName)
-                .map(one => h('p', {}, stateView(one.state), `: ${one.name} `,
-                    h('span.quiet', {}, one.address))),
+                    .map(one => h('p', {}, stateView(one.state), `: ${one.name} `,
+                        h('span.quiet', {}, one.address))),
             ],
             buttons: [
                 rowButton('Change', name, () => change(network, index)),
@@ -137,7 +137,7 @@ const addedView = all => listView(['Subnet', 'Nodes with an address'], all.added
     cells: [
         subnet,
         all.networks.find(network => subnetOf(network) === subnet.toLowerCase())?.interfaces
-        ?.map(({ node }) => node).join(', ') ?? [mark('warning'), 'none'],
+            ?.map(({ node }) => node).join(', ') ?? [mark('warning'), 'none'],
     ],
     buttons: rowButton('Remove', subnet, () => remove(subnet, all), true),
 })), 'None. A second network lets the cluster survive the loss of the first.');

@@ -145,7 +145,7 @@ function current(outcome) {
     if (outcome.drained)
         return afterDrain(outcome);
     if (!now || (shown().quorum !== false && now.group.mark !== 'unknown' &&
-            (now.group.since_ms ?? 0) <= doneMs))
+        (now.group.since_ms ?? 0) <= doneMs))
         return outcome;
     const { word, mark: shape } = now.group;
     const news = shown().quorum === false || shape === 'unknown' ?
@@ -161,7 +161,9 @@ function current(outcome) {
 
 /** @type {(id: number) => void} */
 function dismiss(id) {
-    outcomes.forEach(outcome => outcome.id === id && outcomes.delete(outcome));
+    for (const outcome of outcomes)
+        if (outcome.id === id)
+            outcomes.delete(outcome);
     redraw();
 }
 
@@ -172,7 +174,9 @@ function dismiss(id) {
 export function report(title, shape, text) {
     const outcome = { id: ++made, title, mark: shape, text };
 
-    outcomes.forEach(older => older.mark === 'ok' && outcomes.delete(older));
+    for (const older of outcomes)
+        if (older.mark === 'ok')
+            outcomes.delete(older);
     outcomes.add(outcome);
     redraw();
     return outcome;
@@ -189,8 +193,9 @@ export async function followOperations(title, ids, warning) {
 
     while (ends.length < ids.length && outcomes.has(outcome)) {
         /** @type {Progress} */
-        const now = await operationProgress(ids[ends.length]).catch(error =>
-            ({ mark: 'warning', text: `The outcome is not known: ${problemOf(error).message}` }));
+        const now = await operationProgress(ids[ends.length]).catch(error => ({
+            mark: 'warning', text: `The outcome is not known: ${problemOf(error).message}`,
+        }));
         if (now.mark !== 'busy') {
             ends.push(now);
             continue;

@@ -113,8 +113,7 @@ function withManualLinks(text) {
  * @type {(text?: string) => View}
  */
 export const prose = text =>
-    text?.split(COMMAND).map((part, i) => i % 2 ? [h('code', {}, part)] : withManualLinks(part))
-    .flat();
+    text?.split(COMMAND).flatMap((part, i) => i % 2 ? h('code', {}, part) : withManualLinks(part));
 
 /** @type {(name: Mark, ...content: View[]) => View} */
 export const note = (name, ...content) => h('p.note', { 'data-mark': name }, mark(name),

@@ -180,6 +180,6 @@ export function showPlan(says, load, applied, leave = 'Leave it as it is') {
         },
         bottom: () => !sent ? offlineNote() : h('div', { role: 'alert' },
             failure ? note('critical', prose(sentence(failure))) :
-            note('busy', 'Applying… This goes on if you leave the dialog.')),
+                note('busy', 'Applying… This goes on if you leave the dialog.')),
     });
 }

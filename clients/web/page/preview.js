@@ -103,8 +103,8 @@ export function showPreview(offered) {
         dangerous || options?.some(option => option.dangerous && (params.flags ?? 0) & option.flag);
 
     async function load() {
-        const [forecast, caution, check] =
-        await Promise.all([rehearse(...rehearsalOf(call)), askCaution(call), askStartCheck(call)]);
+        const [forecast, caution, check] = await Promise.all(
+            [rehearse(...rehearsalOf(call)), askCaution(call), askStartCheck(call)]);
         return { ...forecast, replies: forecast.replies?.slice(0, 1), caution, check };
     }
 

@@ -142,7 +142,7 @@ export function proposeGroup(name, created) {
     const form = new Form({ node: ownerNames()[0], group: name });
     /** @type {answers.Proposal|null} What the node has found, before any answer. */
     let found = null;
-    const changed = () => void(found = null);
+    const changed = () => { found = null; };
     /** @type {() => Field[]} */
     const subject = () => [{
         name: 'service',

@@ -48,8 +48,9 @@ const remarksView = ({ name, text, may_differ: differ, may_be_missing: missing, 
 const groupView = ({ name, state, owner, resources = [], omitted }) => [
     h('h3', {}, `${name}: ${stateText(state)}`, owner && ` on ${owner}`),
     listView(['Resource', 'Node', 'Checks'], resources.flatMap(({ name, standbys = [] }) =>
-        standbys.filter(one => one.text || one.checks?.length).map(one =>
-            ({ name: `${name} on ${one.node}`, cells: [name, one.node, checksView(one)] }))), ''),
+        standbys.filter(one => one.text || one.checks?.length).map(one => ({
+            name: `${name} on ${one.node}`, cells: [name, one.node, checksView(one)],
+        }))), ''),
     resources.map(remarksView),
     omitted && h('p.quiet', {}, `Not shown: ${counted(omitted, 'more resource')}.`),
 ];

@@ -188,11 +188,10 @@ export function forecastView(forecast, drained) {
     if (refusal)
         return note('critical', h('strong', {}, 'The cluster would refuse: '), ended(refusal));
     if (forecast.quorum === false) {
-        return note('critical', h('strong', {},
-                'Quorum would be lost. '),
+        return note('critical', h('strong', {}, 'Quorum would be lost. '),
             forecast.needs_confirmation ?
-            'Nothing would fail over until you confirm that the node is off.' :
-            'All services would stop until quorum is restored.',
+                'Nothing would fail over until you confirm that the node is off.' :
+                'All services would stop until quorum is restored.',
             forecast.tiebreaker && ` The cause: ${forecast.tiebreaker}.`);
     }
     return [

@@ -54,8 +54,8 @@ const conditionList = (verb, conditions) => conditions?.length &&
 
 /** @type {(group: Group) => View} */
 export const conditionsView = ({ properties, unmet, tracked }) => [
-    conditionList('prefers', /** @type {string[]} */ (properties?.Prefers)),
-    conditionList('requires', /** @type {string[]} */ (properties?.Requires)),
+    conditionList('prefers', /** @type {string[]} */(properties?.Prefers)),
+    conditionList('requires', /** @type {string[]} */(properties?.Requires)),
     table(['Excluded node', 'Does not meet', 'The attribute is'], (unmet ?? []).map(
         ({ node, condition, value }) => [node, h('code', {}, condition), value ?? 'missing'])),
     table(['Node', 'Tracked check', 'Reason'], (tracked ?? []).map(

@@ -75,7 +75,7 @@ const planView = ({ lines, warnings }) => [
     warnings.map(text => note('warning', sentence(text))),
     h('h3', {}, 'This would happen'),
     lines.length > 0 ? h('ul', {}, lines.map(line => h('li', {}, prose(ended(line))))) :
-    h('p.quiet', {}, 'No group starts or stops.'),
+        h('p.quiet', {}, 'No group starts or stops.'),
 ];
 
 /** @type {(routine: Routine) => void} */
@@ -110,9 +110,9 @@ function showRoutine(routine) {
         body: planView,
         buttons: plan => button(says, confirm,
             routine.dangerous || chosen === IGNORE_LOCKED ? 'danger' : 'main', {
-                key: 'confirm',
-                disabled: !plan || !isOffered(routine),
-            }),
+            key: 'confirm',
+            disabled: !plan || !isOffered(routine),
+        }),
         leave: 'Leave it as it is',
         bottom: () => commandLine(...routine.command, ...chosen ? [chosen.word] : [],
             ...routine.rest ?? []),

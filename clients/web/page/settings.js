@@ -32,6 +32,7 @@ const EXPLICIT_DEFAULTS = new Map(Object.entries({ LeaseLossAction: 'auto', Disk
  * An item that has several lines stands in one line, quoted as in JSON.
  * @type {(line: string) => string}
  */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: JSON forbids them in a string.
 const unquoted = line => /^"([^"\\\0-\x1f]|\\["\\bfnrt]|\\u[\da-f]{4})*"$/.test(line) &&
     /[\r\n]/.test(JSON.parse(line)) ? JSON.parse(line) : line;
 
@@ -74,7 +75,7 @@ export function withChanges(table, form, settings) {
         if (nested && !changed.parameters)
             changed.parameters = {};
         (nested ? changed.parameters : changed)[key] =
-        isEmpty(value) ? EXPLICIT_DEFAULTS.get(key) : take?.(value) ?? value;
+            isEmpty(value) ? EXPLICIT_DEFAULTS.get(key) : take?.(value) ?? value;
     }
     return changed;
 }
@@ -95,7 +96,7 @@ function defaultText({ name, default: text = '', words, unit }) {
  * @type {(text: string) => string}
  */
 const checkMask = text => text.split('\n').some(line =>
-        /\*{4}/.test(line) && !/^([^=*]+=)?\*{8}$/.test(line)) ?
+    /\*{4}/.test(line) && !/^([^=*]+=)?\*{8}$/.test(line)) ?
     `Replace the whole of ${MASK} with the new secret, or leave it to keep the stored one.` : '';
 
 /**
@@ -135,7 +136,7 @@ export function propertySetting(property, table) {
     const preset = defaultText(property) && `Default: ${defaultText(property)}`;
     const help = [
         ended(property.description).replace(/^1: /, words.includes('on') ? 'If on: ' : '$&')
-        .replace(/^[a-z](?=[a-z-]*[ ,])/, first => first.toUpperCase()),
+            .replace(/^[a-z](?=[a-z-]*[ ,])/, first => first.toUpperCase()),
         type === 'MULTI_SZ' && 'One per line.',
         unit && `With a unit, such as ${unit === 'h' ? '2 h' : '30 s or 2 min'}.`,
         stored.includes(MASK) && 'Leave the hidden value as it is to keep it.',

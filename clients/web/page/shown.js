@@ -94,9 +94,8 @@ export function shown() {
     if (!isSilent())
         return last;
     if (!doubted.has(last)) {
-        const nodes =
-            last.nodes?.map(node =>
-                ({ ...doubt(node), leader: false, groups: doubtGroups(node.groups) }));
+        const nodes = last.nodes?.map(
+            node => ({ ...doubt(node), leader: false, groups: doubtGroups(node.groups) }));
         const [unplaced, sets] = [last.unplaced, last.sets].map(doubtGroups);
         doubted.set(last, { nodes, unplaced, sets });
     }

@@ -51,9 +51,8 @@ function nextView(group) {
         group.awaited_dependent &&
         note('busy', `It waits until ${group.awaited_dependent}, which needs it, has stopped.`),
         obstacle && note('critical', `${obstacle.resource} cannot stop: ${ended(obstacle.text)}`),
-        group.may_still_run && note('warning',
-            `It may still run on ${owner ?? 'a lost node'}${
-                group.continues ? '' : ', and waits until that is ruled out'}.`),
+        group.may_still_run && note('warning', `It may still run on ${owner ?? 'a lost node'}` +
+            (group.continues ? '.' : ', and waits until that is ruled out.')),
         group.next?.map(({ at_ms: atMs, text }) => note('busy', `In ${until(atMs)} ${text}.`)),
     ];
 }

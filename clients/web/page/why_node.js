@@ -60,7 +60,8 @@ const troubleView = ({ state, why, trouble, exposed, drain, fencing }) => [
     trouble && note('warning', prose(sentence(trouble))),
     exposed && note('notice', h('strong', {}, 'Services could run twice. '),
         'They would survive if all Holdfast processes on this node were killed: ',
-        prose(ended(exposed)), state === 'Down' && why?.cause !== 'node-stopped' &&
+        prose(ended(exposed)),
+        state === 'Down' && why?.cause !== 'node-stopped' &&
         ' Unless the machine is off, check it now.'),
     drain === 'in-progress' && note('busy', 'It is being drained.'),
     fencing === 'under-way' && note('busy', 'It is being fenced.'),

@@ -34,7 +34,7 @@ const MARK_OF_STATE = {
 export const resourceMark = (answer, resource) =>
     mark(isOld(answer) || resource?.may_still_run ? 'unknown' :
         resource?.state === 'Online' && resource.notice?.warning ? 'warning' :
-        MARK_OF_STATE[resource?.state ?? '']);
+            MARK_OF_STATE[resource?.state ?? '']);
 
 /** @type {(answer: WhyAnswer) => Resource|undefined} */
 const resourceOf = answer => answer.group?.resources?.find(({ name }) => name === answer.resource);
@@ -104,7 +104,7 @@ function body(answer) {
         startCheckView(answer.group, resource.name),
         !isOld(answer) && locksView(resource),
         state === 'Failed' && !isOld(answer) ? failureView(resource) :
-        why?.cause !== 'reported' && because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
+            why?.cause !== 'reported' && because(`It ${isOld(answer) ? word : `is ${word}`}`, why),
         !isOld(answer) && diskGuardsView([resource.disk_guard]),
         heldGuestView(resource),
         propertiesView(resource, answer.settings?.properties),
@@ -121,7 +121,7 @@ function buttons(resource) {
         actionButton('Run now', { method: 'resource.run', params }),
         !state?.endsWith('Pending') && rollingRestartButton(resource),
         state === 'Online' ? actionButton('Restart', { method: 'resource.restart', params }) :
-        actionButton('Start', { method: 'resource.online', params }),
+            actionButton('Start', { method: 'resource.online', params }),
         state !== 'Offline' && actionButton('Stop', { method: 'resource.offline', params }),
         actionButton(maintenance ? 'End maintenance' :
             'Maintenance', { method: 'resource.maintenance', params: { name, on: !maintenance } }),

@@ -63,7 +63,7 @@ function guessesFor(stem) {
  * @type {(words: string[]) => [Term, number]}
  */
 function firstTerm(words) {
-    for (let count = Math.min(words.length, SYNONYM_WORDS_MAX);; count--) {
+    for (let count = Math.min(words.length, SYNONYM_WORDS_MAX); ; count--) {
         const typed = words.slice(0, count).join(' '),
             phrase = stemsOf(typed).join(' ');
         const synonyms = SYNONYMS.filter(group => group.includes(phrase)).flat();
@@ -127,8 +127,8 @@ function weigh(term) {
     /** @type {Map<string, number>} */
     const byPage = new Map();
 
-    ENTRIES.forEach(({ section }, i) =>
-        byPage.set(section.page, (byPage.get(section.page) ?? 0) + saturated(counts[i])));
+    for (const [i, { section }] of ENTRIES.entries())
+        byPage.set(section.page, (byPage.get(section.page) ?? 0) + saturated(counts[i]));
     return { term, counts, found, byPage, worth: term.typed ? rarity : rarity * PAIR_WORTH };
 }
 

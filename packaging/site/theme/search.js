@@ -7,7 +7,7 @@ const EXCERPT_LENGTH = 260,
 const TYPING_PAUSE_MS = 150;
 
 /** @type {(selector: string) => HTMLElement} */
-const partOfPage = selector => /** @type {HTMLElement} */ (document.querySelector(selector));
+const partOfPage = selector => /** @type {HTMLElement} */(document.querySelector(selector));
 const queryField = /** @type {HTMLInputElement} */ (partOfPage('input[name=q]'));
 
 /** @type {(tag: string, properties: object, ...content: (Node|string)[]) => HTMLElement} */
