@@ -3,31 +3,28 @@
 # The first stage builds, with what scripts/deps installs; the second has the
 # programs, the libraries that they need and an init, and Python, for the Python
 # client and the services that the documentation begins with. For a release,
-# scripts/image runs only the second stage, on programs that are already built.
+# scripts/image runs only the second stage, on Debian 12, with programs that are already built.
 
-FROM debian:bookworm-slim AS build
+# Debian 14 is the first with GCC 16. What is built there needs its glibc, so both stages have it.
+ARG BASE=debian:forky-slim
+
+FROM $BASE AS build
 WORKDIR /src
 # Alone, so that a change of the sources does not install the packages again.
 COPY scripts/deps scripts/deps
-# The second stage takes libraft from the backports, too, by this list.
-RUN echo "deb http://deb.debian.org/debian bookworm-backports main" >/etc/apt/sources.list.d/backports.list \
-    && scripts/deps
+RUN scripts/deps
 COPY . .
 RUN make -j"$(nproc)" build && packaging/docker/install-files /out
-# libraft may come from another suite than the rest: the runtime stage takes the
-# version that was built with, from the same lists.
-RUN dpkg-query -W -f 'libraft0=${Version}\n' libraft0 >/libraft-version
 # Where the engine keeps this stage as an image without a name: for which image it was.
 ARG STAGE_OF=
 LABEL holdfast.stage-of=$STAGE_OF
 
-FROM debian:bookworm-slim
+FROM $BASE
 COPY --from=build /etc/apt/sources.list.d /etc/apt/sources.list.d
-COPY --from=build /libraft-version /usr/share/holdfast/libraft-version
+COPY --from=build /out/usr/share/holdfast/libraries /usr/share/holdfast/libraries
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-       libuv1 libinih1 libjansson4 libexpat1 libgnutls30 libmicrohttpd12 zlib1g libpq5 tini \
-       libcurl4 ca-certificates $(cat /usr/share/holdfast/libraft-version) python3 python3-msgpack \
+       $(cat /usr/share/holdfast/libraries) tini passwd ca-certificates python3 python3-msgpack \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/apt /var/log/dpkg.log
 # Further Debian packages, for the services. PostgreSQL's would create a database that nothing uses.
 ARG PACKAGES=
