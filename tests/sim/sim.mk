@@ -5,11 +5,11 @@
 # that file that is called: the linker then leaves the file in the archive.
 
 # tests/sim replaces these directories, except for the comparison of paths in mount_table.c,
-# and for the clocks of resources.
+# the clocks of resources, and the rules of reservations.
 SIM_REPLACED := base/log net/rpc net/tls $(addprefix resources/,os guardian driver)
 SIM_SOURCES  := $(filter-out $(SIM_REPLACED:=/%) resources/types/% $(STORE_SOURCES)/%, \
     $(call sources,base net consensus resources api node)) $(wildcard resources/types/*.c) resources/guardian/cleanup/mount_table.c \
-    resources/driver/handler/resource_clock.c $(call sources,groupmgr)
+    resources/driver/handler/resource_clock.c $(call sources,resources/os/reservations groupmgr)
 SIM_PRODUCT  := $(call archive,sim/product,$(SIM_SOURCES),$(BUILD)/sim)
 SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log_position_report cluster_apply consensus_open \
     guard_open guard_close guard_keep_files guard_start_term_writer \
