@@ -178,6 +178,9 @@ NET        := $(call archive,net,$(call sources,net))
 GROUPMGR   := $(call archive,groupmgr,$(call sources,groupmgr))
 RESOURCES  := $(call archive,resources,$(filter-out $(call driver_sources,$(DRIVER_NAMES)), \
                   $(call sources,resources)))
+# Clients use only these parts of those two, so that they can be built without the rest.
+STATE      := $(call archive,state,$(call sources,groupmgr/state))
+SCHEMA     := $(call archive,schema,$(call sources,resources/schema))
 API        := $(call archive,api,$(call sources,api))
 NODE       := $(call archive,node,$(filter-out $(STORE_SOURCES)/%,$(call sources,node)))
 COMMON     := $(call archive,common,$(call sources,clients/common))
@@ -192,7 +195,7 @@ CLUSAPI    := $(call objects,$(filter-out clients/clusapi/dll/%,$(call sources,c
 # ---------------------------------------------------------------- programs
 DAEMON      := $(NODE) $(API) $(CONSENSUS) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
 DAEMON_LIBS := raft ini z uv tls expat
-CLIENT      := $(DEFINITION) $(COMMON) $(API) $(RESOURCES) $(GROUPMGR) $(NET) $(BASE)
+CLIENT      := $(DEFINITION) $(COMMON) $(API) $(SCHEMA) $(STATE) $(NET) $(BASE)
 CLI_LIBS    := tls expat z
 WEB_LIBS    := http ini z tls
 PAGE        := $(BUILD)/clients/web/page.o $(BUILD)/clients/web/schemas.o
