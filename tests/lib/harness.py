@@ -26,6 +26,7 @@ from chaos.verdict import WORDS as WORDS_OF_CRASHES
 from faults.identities import token_in
 from faults.rpc import Broken, Refused, Rpc, Tls, ask_all, ask_digests  # noqa: F401
 from safety import assert_safe
+from waiting import pause_after
 
 SCRIPT = TOP / "scripts" / "cluster"
 SLOW = 4 if MODE != "release" else 1  # Sanitizers make everything slower.
@@ -148,16 +149,16 @@ def wait_for_log(log, words):
 
 
 def wait_for(condition, seconds=30, describe=None):
-    """Most conditions start a program, so a long wait asks less often than a short one."""
     began = time.monotonic()
     while True:
+        asked = time.monotonic()
         got = condition()
         if got:
             return got
         waited = time.monotonic() - began
         if waited > seconds * SLOW:
             raise AssertionError(f"did not happen in {seconds * SLOW} s: {describe and describe()}")
-        time.sleep(min(0.02 + waited / 10, 0.1))
+        time.sleep(pause_after(waited, time.monotonic() - asked))
 
 
 def wait_for_rest(cluster):

@@ -12,6 +12,7 @@ import json
 import pathlib
 import re
 import secrets
+import shutil
 import socket
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -23,6 +24,7 @@ from paths import BIN, TOP
 BUILD = BIN
 DATA = "/var/lib/holdfast"
 SOCKET = "/run/holdfast/api.sock"
+ENABLED = "/etc/systemd/system/multi-user.target.wants/holdfastd.service"
 SECRET_FILE, SECRET = "/etc/holdfast/secret", secrets.token_hex(32)  # Of the founders.
 # For tests that cut no node off: on a busy machine no node may lose its lease by chance.
 ROOMY_LEASE_MS = 10000
@@ -107,7 +109,7 @@ class Host:
                 to = self.path(f"/usr/local/{folder}/{name}")
                 to.parent.mkdir(parents=True, exist_ok=True)
                 to.unlink(missing_ok=True)
-                to.write_bytes((build / name).read_bytes())
+                shutil.copyfile(build / name, to)
                 to.chmod(0o755)
         unit = (top / "packaging/systemd/holdfastd.service.in").read_text()
         self.write("/etc/systemd/system/holdfastd.service",
@@ -120,7 +122,10 @@ class Host:
         self.install_programs(release)
         self.write("/etc/holdfast/holdfast.conf", config(self.machine, peers, lease_ms))
         self.write(SECRET_FILE, SECRET, 0o400)
-        self.sh("systemctl enable holdfastd")  # That also reloads the units.
+        # `systemctl enable` would also reload all units. systemd reads a new one without that.
+        self.path(ENABLED).parent.mkdir(exist_ok=True)
+        self.path(ENABLED).unlink(missing_ok=True)
+        self.path(ENABLED).symlink_to("/etc/systemd/system/holdfastd.service")
 
     def start(self) -> None:
         self.sh("systemctl start --no-block holdfastd")
@@ -190,7 +195,7 @@ def cluster(count: int, lease_ms: int | None = ROOMY_LEASE_MS,
             if not shared_mounts:
                 host.sh("mount --make-rprivate /")
             if not enabled:
-                host.sh("systemctl disable holdfastd")
+                host.path(ENABLED).unlink()
             host.start()
 
         def are_up(host: Host) -> bool:

@@ -34,6 +34,8 @@ from waiting import wait_for
 
 Got = TypeVar("Got")
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+ENVIRONMENT = {"PATH": PATH, "HOME": "/root", "LC_ALL": "C.UTF-8",
+               "DEBIAN_FRONTEND": "noninteractive"}
 NETWORK = "10.99.0"
 SECOND_NETWORK = "10.98.0"
 OWN_ROOT = pathlib.Path("/")
@@ -148,6 +150,11 @@ WITHOUT = """getty.target timers.target remote-fs.target paths.target cryptsetup
     dev-hugepages.mount dev-mqueue.mount sys-kernel-debug.mount sys-kernel-tracing.mount
     sys-kernel-config.mount sys-fs-fuse-connections.mount e2scrub_reap.service""".split()
 
+# systemd runs its generators at each boot and reload. These serve only a kernel's command line,
+# consoles and block devices, which a machine here does not have.
+WITHOUT_GENERATORS = """cryptsetup debug getty gpt-auto hibernate-resume integritysetup rc-local run
+    system-update veritysetup""".split()
+
 # A package may start its services there, and not all manual pages are read again after it. Of
 # packages that would have to be downloaded apt knows nothing.
 WITHOUT_FILES = ["/usr/sbin/policy-rc.d", "/var/lib/man-db/auto-update", "/var/lib/apt/lists"]
@@ -247,6 +254,10 @@ class Machine:
         units = changes / "etc/systemd/system"
         for unit in WITHOUT:
             (units / unit).symlink_to("/dev/null")
+        generators = units.with_name("system-generators")
+        generators.mkdir()
+        for name in WITHOUT_GENERATORS:
+            (generators / f"systemd-{name}-generator").symlink_to("/dev/null")
         if self.site.image != OWN_ROOT:  # Another root has none of this machine's services to hide.
             return
         for wants in pathlib.Path("/etc/systemd/system").glob("*.wants"):
@@ -296,10 +307,8 @@ class Machine:
     def try_run(self, *command: object) -> "subprocess.CompletedProcess[str]":
         return subprocess.run(
             ["nsenter", "-t", str(self.pid), "-m", "-u", "-i", "-n", "-p", "-C", "--root", "--wd",
-             "env", "-i", f"PATH={PATH}", "HOME=/root", "LC_ALL=C.UTF-8",
-             "DEBIAN_FRONTEND=noninteractive", *(str(word) for word in command)],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_S,
-            check=False)
+             *(str(word) for word in command)], env=ENVIRONMENT, stdin=subprocess.DEVNULL,
+            capture_output=True, text=True, timeout=COMMAND_S, check=False)
 
     def run(self, *command: object) -> str:
         done = self.try_run(*command)

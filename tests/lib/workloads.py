@@ -30,7 +30,7 @@ def make_beating(client, journal):
 def journal_command(path):
     """A service that writes a line when it starts and one when it is told to stop."""
     return (f"echo start $$ >>{path}; trap 'echo stop $$ >>{path}; exit 0' TERM; "
-            "while :; do sleep 0.05; done")
+            "while :; do sleep 1 & wait; done")
 
 
 def make_service(client, group, journal):

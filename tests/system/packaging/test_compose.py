@@ -18,12 +18,14 @@ HERE = TOP.name.lower()  # What compose calls a project that has no name.
 
 TOOLS = ["bash", "dirname", "basename", "sed", "grep", "tr", "sort", "head", "tail", "cat", "wc",
          "awk", "seq", "sleep"]
-DOCKER = f"#!{sys.executable}" + r"""
-import json, os, sys
-there = json.loads(os.environ["THERE"])
+# The tests start this thousands of times, and an import of site, os or json would double its cost.
+DOCKER = f"#!{sys.executable} -IS" + r"""
+import posix, sys
+there = eval(posix.environ[b"THERE"])
 words = sys.argv[1:]
 kind = {"ps": "containers", "volume": "volumes", "network": "networks"}.get(words[0])
 if words[0] == "compose" and words[1] != "version":
+    import json, os
     said = {k: v for k, v in os.environ.items() if k.startswith(("HOLDFAST_", "COMPOSE_"))}
     with open(os.environ["CALLED"], "a") as f:
         print(json.dumps([words[1:], said]), file=f)
@@ -76,7 +78,7 @@ class Engine:
             [TOP / "scripts/compose", *words], text=True, check=False, stderr=subprocess.PIPE,
             **{"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, **(terminal or {})},
             env={**kept, **env, "PATH": str(self.folder), "CALLED": str(called),
-                 "THERE": json.dumps(there or {})})
+                 "THERE": repr(there or {})})
         self.calls = list(map(json.loads, called.open())) if called.exists() else []
         return *(self.calls or [[None, {}]])[-1], done.stderr, done.returncode
 
