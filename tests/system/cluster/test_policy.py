@@ -141,48 +141,49 @@ def test_what_if_knows_the_whole_policy():
         client.close()
 
 
-def test_what_if_tells_what_would_be_refused():
-    with Cluster() as c:
-        client = Client(c)
-        make(client, "web", "n1")
-        said = c.cli("n1", "what-if", "move", "web", "nowhere").stdout
-        assert "would be refused" in said and "5042" in said, said
-        answer = c.json("n1", "what-if", "offline", "web")
-        assert [g["state"] for g in answer["groups"]] == ["Offline"]
-        assert client.group("web")["state"] == "Online"
-        # A restart is played with its delay.
-        client.change("resource.set", name="web-b", properties={"RestartDelay": 1500})
-        answer = c.json("n1", "what-if", "fail", "web-b")
-        assert answer["after_ms"] == 1500 and answer["groups"][0]["state"] == "Online", answer
-        # Many may ask at once; those beyond what a node bears are told so.
-        asking = [subprocess.Popen([BIN / "holdfast", "--socket", c.socket("n1"), "what-if", "node-down",
-                                    "n1"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
-                  for _ in range(6)]
-        for p in asking:
-            err = p.communicate()[1]
-            assert p.returncode == 0 or b"1723" in err, err
-        client.close()
+def test_what_if_tells_what_would_be_refused(shared_cluster):
+    c = shared_cluster(3)
+    client = Client(c)
+    make(client, "web", "n1")
+    said = c.cli("n1", "what-if", "move", "web", "nowhere").stdout
+    assert "would be refused" in said and "5042" in said, said
+    answer = c.json("n1", "what-if", "offline", "web")
+    assert [g["state"] for g in answer["groups"]] == ["Offline"]
+    assert client.group("web")["state"] == "Online"
+    # A restart is played with its delay.
+    client.change("resource.set", name="web-b", properties={"RestartDelay": 1500})
+    answer = c.json("n1", "what-if", "fail", "web-b")
+    assert answer["after_ms"] == 1500 and answer["groups"][0]["state"] == "Online", answer
+    # Many may ask at once; those beyond what a node bears are told so.
+    asking = [subprocess.Popen([BIN / "holdfast", "--socket", c.socket("n1"), "what-if",
+                                "node-down", "n1"],
+                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+              for _ in range(6)]
+    for p in asking:
+        err = p.communicate()[1]
+        assert p.returncode == 0 or b"1723" in err, err
+    client.close()
 
 
-def test_a_queued_move_waits_for_the_lock_and_can_be_cancelled():
-    with Cluster() as c:
-        client = Client(c)
-        make(client, "web", "n1", Locked=1)
-        wait_for(lambda: any(r["locked"] for r in client.group("web")["resources"]))
-        assert client.change("group.move", name="web", node="n2") == 5960
-        assert client.change("group.move", name="web", node="n2", flags=4) == QUEUED
-        operation = c.json("n1", "operation", "list")[0]
-        assert operation["queued"] and operation["wait"] == "waits-for-lock", operation
-        assert client.group("web")["state"] == "Online"
-        said = c.cli("n1", "why", "web").stdout
-        assert "The operation is waiting" in said and "unlocked" in said, said
-        c.cli("n1", "operation", "cancel", str(operation["id"]))
-        wait_for(lambda: c.json("n1", "operation", "list") == [])
-        assert client.group("web")["owner"] == "n1"
-        shown = c.cli("n1", "operation", "show", str(operation["id"]), check=False)
-        assert (shown.returncode, shown.stdout) == (
-            1, f"operation {operation['id']} was cancelled before it began\n")
-        client.close()
+def test_a_queued_move_waits_for_the_lock_and_can_be_cancelled(shared_cluster):
+    c = shared_cluster(3)
+    client = Client(c)
+    make(client, "web", "n1", Locked=1)
+    wait_for(lambda: any(r["locked"] for r in client.group("web")["resources"]))
+    assert client.change("group.move", name="web", node="n2") == 5960
+    assert client.change("group.move", name="web", node="n2", flags=4) == QUEUED
+    operation = c.json("n1", "operation", "list")[0]
+    assert operation["queued"] and operation["wait"] == "waits-for-lock", operation
+    assert client.group("web")["state"] == "Online"
+    said = c.cli("n1", "why", "web").stdout
+    assert "The operation is waiting" in said and "unlocked" in said, said
+    c.cli("n1", "operation", "cancel", str(operation["id"]))
+    wait_for(lambda: c.json("n1", "operation", "list") == [])
+    assert client.group("web")["owner"] == "n1"
+    shown = c.cli("n1", "operation", "show", str(operation["id"]), check=False)
+    assert (shown.returncode, shown.stdout) == (
+        1, f"operation {operation['id']} was cancelled before it began\n")
+    client.close()
 
 
 def test_what_waits_for_another_operation_is_told_and_has_an_outcome_of_its_own():
@@ -238,39 +239,39 @@ def sick_for(cluster, life):
     return now - life["since_ms"] > 3500
 
 
-def test_force_terminates_what_does_not_stop():
-    with Cluster() as c:
-        client = Client(c)
-        make(client, "web", "n1", HangOffline=1)
-        c.cli("n1", "resource", "offline", "web-b", "--force", "--wait", "--timeout", "30")
-        assert client.ask("resource.get", name="web-b")["state"] == "Offline"
-        client.close()
+def test_force_terminates_what_does_not_stop(shared_cluster):
+    c = shared_cluster(3)
+    client = Client(c)
+    make(client, "web", "n1", HangOffline=1)
+    c.cli("n1", "resource", "offline", "web-b", "--force", "--wait", "--timeout", "30")
+    assert client.ask("resource.get", name="web-b")["state"] == "Offline"
+    client.close()
 
 
-def test_what_cannot_come_online_here_goes_elsewhere():
-    with Cluster() as c:
-        client = Client(c)
-        make(client, "web", "n1")
-        assert client.change("group.offline", name="web") == IO_PENDING
-        client.wait_group("web", "Offline")
-        assert client.change("resource.set", name="web-b",
-                             properties={"CannotOnlineOn": ["n1"]}) in (0, 5024)
-        assert client.change("group.online", name="web") == IO_PENDING
-        group = wait_for(lambda: (g := client.group("web"))["state"] == "Online" and g, 30,
-                         lambda: client.group("web"))
-        assert group["owner"] != "n1"
-        refused = client.ask("resource.get", name="web-b")["refused"]
-        assert refused == ["n1"], refused
-        why, cure = c.cli("n1", "why", "web").stdout, "`holdfast group online web` clears"
-        assert "cannot come online" in why and cure in why
-        assert "still tried there" in why and "no longer ranked last" in why
-        foreseen = c.cli("n1", "what-if", "move", "web", "--to", "n1").stdout
-        assert "its last start on this node has failed" in foreseen, foreseen
-        moved = c.cli("n1", "group", "move", "web", "--to", "N1", "--wait", check=False)
-        assert moved.returncode == 1, moved
-        client.wait_group("web", "Online")
-        assert client.group("web")["owner"] == group["owner"]
-        client.close()
+def test_what_cannot_come_online_here_goes_elsewhere(shared_cluster):
+    c = shared_cluster(3)
+    client = Client(c)
+    make(client, "web", "n1")
+    assert client.change("group.offline", name="web") == IO_PENDING
+    client.wait_group("web", "Offline")
+    assert client.change("resource.set", name="web-b",
+                         properties={"CannotOnlineOn": ["n1"]}) in (0, 5024)
+    assert client.change("group.online", name="web") == IO_PENDING
+    group = wait_for(lambda: (g := client.group("web"))["state"] == "Online" and g, 30,
+                     lambda: client.group("web"))
+    assert group["owner"] != "n1"
+    refused = client.ask("resource.get", name="web-b")["refused"]
+    assert refused == ["n1"], refused
+    why, cure = c.cli("n1", "why", "web").stdout, "`holdfast group online web` clears"
+    assert "cannot come online" in why and cure in why
+    assert "still tried there" in why and "no longer ranked last" in why
+    foreseen = c.cli("n1", "what-if", "move", "web", "--to", "n1").stdout
+    assert "its last start on this node has failed" in foreseen, foreseen
+    moved = c.cli("n1", "group", "move", "web", "--to", "N1", "--wait", check=False)
+    assert moved.returncode == 1, moved
+    client.wait_group("web", "Online")
+    assert client.group("web")["owner"] == group["owner"]
+    client.close()
 
 
 def test_a_failed_start_is_tried_again_without_a_client():
@@ -285,52 +286,52 @@ def test_a_failed_start_is_tried_again_without_a_client():
         wait_for(lambda: c.json("n1", "group", "show", "db")["state"] == "Online", 120)
 
 
-def test_a_new_resource_is_tried_without_moving_its_group():
-    with Cluster() as c:
-        client = Client(c)
-        make(client, "web", "n1")
-        before = client.ask("resource.get", name="web-b")
-        c.cli("n1", "resource", "create", "web/new", "--type", "process", "RestartAction=none",
-              "CommandLine=/no/such/program")
-        assert c.cli("n1", "resource", "online", "new", "--wait", check=False).returncode == 1
-        group = wait_for(lambda: (g := client.group("web"))["state"] != "Pending" and g)
-        assert group["owner"] == "n1", group
-        assert client.ask("resource.get", name="web-b") == before
-        c.cli("n1", "resource", "set", "new", "CommandLine=/bin/sleep 1000")
-        c.cli("n1", "resource", "online", "new", "--wait")
-        c.cli("n1", "resource", "set", "new", "RestartAction=failover")
-        client.close()
+def test_a_new_resource_is_tried_without_moving_its_group(shared_cluster):
+    c = shared_cluster(3)
+    client = Client(c)
+    make(client, "web", "n1")
+    before = client.ask("resource.get", name="web-b")
+    c.cli("n1", "resource", "create", "web/new", "--type", "process", "RestartAction=none",
+          "CommandLine=/no/such/program")
+    assert c.cli("n1", "resource", "online", "new", "--wait", check=False).returncode == 1
+    group = wait_for(lambda: (g := client.group("web"))["state"] != "Pending" and g)
+    assert group["owner"] == "n1", group
+    assert client.ask("resource.get", name="web-b") == before
+    c.cli("n1", "resource", "set", "new", "CommandLine=/bin/sleep 1000")
+    c.cli("n1", "resource", "online", "new", "--wait")
+    c.cli("n1", "resource", "set", "new", "RestartAction=failover")
+    client.close()
 
 
-def test_what_lacks_a_property_fails_alone():
-    with Cluster() as c:
-        client = Client(c)
-        make(client, "web", "n1")
-        assert client.change("resource.create", name="half", group="web", type="process",
-                             properties={"RetryPeriodOnFailure": 3600000}) == 0
-        assert client.change("resource.online", name="half") == IO_PENDING
-        half = wait_for(lambda: (r := client.ask("resource.get", name="half"))["state"] == "Failed"
-                        and r)
-        assert half["code"] == 5943, half
-        group = wait_for(lambda: (g := client.group("web"))["state"] != "Pending" and g)
-        assert group["owner"] == "n1", group
-        assert client.ask("resource.get", name="web-b")["state"] == "Online"
-        client.close()
+def test_what_lacks_a_property_fails_alone(shared_cluster):
+    c = shared_cluster(3)
+    client = Client(c)
+    make(client, "web", "n1")
+    assert client.change("resource.create", name="half", group="web", type="process",
+                         properties={"RetryPeriodOnFailure": 3600000}) == 0
+    assert client.change("resource.online", name="half") == IO_PENDING
+    half = wait_for(lambda: (r := client.ask("resource.get", name="half"))["state"] == "Failed"
+                    and r)
+    assert half["code"] == 5943, half
+    group = wait_for(lambda: (g := client.group("web"))["state"] != "Pending" and g)
+    assert group["owner"] == "n1", group
+    assert client.ask("resource.get", name="web-b")["state"] == "Online"
+    client.close()
 
 
-def test_a_group_and_a_resource_get_other_names():
+def test_a_group_and_a_resource_get_other_names(shared_cluster):
     """What runs runs on; a resource has to be offline, since its log bears its name."""
-    with Cluster() as c:
-        client = Client(c)
-        make(client, "web")
-        c.cli("n1", "group", "rename", "web", "shop")
-        assert client.group("shop")["state"] == "Online"
-        assert refusal(c, "resource", "rename", "shop/web-b", "server") == 5019
-        c.cli("n2", "group", "offline", "shop", "--wait")
-        c.cli("n2", "resource", "rename", "shop/web-b", "server")
-        c.cli("n3", "resource", "rename", "web-a", "disk")
-        c.cli("n3", "group", "online", "shop", "--wait")
-        assert [r["name"] for r in client.group("shop")["resources"]] == ["disk", "server"]
-        make(client, "web")  # The names are free again.
-        c.assert_equal_copies()
-        client.close()
+    c = shared_cluster(3)
+    client = Client(c)
+    make(client, "web")
+    c.cli("n1", "group", "rename", "web", "shop")
+    assert client.group("shop")["state"] == "Online"
+    assert refusal(c, "resource", "rename", "shop/web-b", "server") == 5019
+    c.cli("n2", "group", "offline", "shop", "--wait")
+    c.cli("n2", "resource", "rename", "shop/web-b", "server")
+    c.cli("n3", "resource", "rename", "web-a", "disk")
+    c.cli("n3", "group", "online", "shop", "--wait")
+    assert [r["name"] for r in client.group("shop")["resources"]] == ["disk", "server"]
+    make(client, "web")  # The names are free again.
+    c.assert_equal_copies()
+    client.close()
