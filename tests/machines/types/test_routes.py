@@ -1,5 +1,7 @@
 """The routes of an IP Address. n1 has the addresses, and a default route of its own."""
+import ipaddress
 import json
+import pathlib
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -198,8 +200,15 @@ def test_routes_return_after_a_repair_and_a_suspension(hosts: list[Host]) -> Non
                     ip route add {f.far}6 via {f.outside}6 mtu 1400
                     ip route del {f.far}8
                     ip route add {f.far}7 via {f.own}7 src {f.outside}83""")
-    wait_for(lambda: node.sh("cat /run/holdfast-holds/*.routes | wc -c") == str(6 * 192),
-             "the routes are remembered")
+
+    def remembered() -> list[str]:
+        """A count would not do: there are three of a family before the last change, too."""
+        saved = b"".join(map(pathlib.Path.read_bytes,
+                             node.path("/run/holdfast-holds").glob("*.routes")))
+        return [end for f in (FOUR, SIX) for end in "5678"
+                if ipaddress.ip_address(f.far + end).packed in saved]
+
+    wait_for(remembered, "the routes are remembered", until=lambda ends: ends == [*"567567"])
     for fault in ("ip address flush dev lan scope global",
                   "ip link set lan down; ip link set lan up"):
         node.sh(fault)
