@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/mman.h>
 
-/* tests/system/packaging/test_excuses.py looks for the words in the page, which is in docs/. */
+/* tests/system/text/test_excuses.py looks for the words in the page, which is in docs/. */
 static const struct {
     const char *name, *page, *words;
 } excuses[EXCUSES] = {

@@ -26,6 +26,13 @@ def everyday_cases() -> dict[str, str]:
     return {"EVERYDAY": " ".join(cases), "NOT_EVERYDAY": " ".join(others)}
 
 
+def slow_unit_tests(part: str) -> str:
+    """Criterion refuses an empty list, and no test has the name `none`."""
+    lines = (TOP / "tests/unit/slow.txt").read_text().splitlines()
+    return "|".join(line.partition("/")[2] for line in lines
+                    if line.startswith(f"{part}/")) or "none"
+
+
 def list_lines(steps: list[Step], values: dict[str, str]) -> list[str]:
     shell = Shell()
     modes = {step.name: fill_in(step.mode, values) for step in steps}
@@ -38,7 +45,10 @@ def list_lines(steps: list[Step], values: dict[str, str]) -> list[str]:
         after = " ".join(f"{name}.{modes[name]}" for name in step.after)
         for part in shell.parts(step):
             own = values | {"PART": part, "BIN": f"build/{modes[step.name]}/tests"}
-            lines.append("|".join([part or step.name, modes[step.name], fill_in(step.build, own),
+            if "$SLOW" in step.run:
+                own["SLOW"] = slow_unit_tests(part)
+            name = f"{step.name}-{part}" if part else step.name
+            lines.append("|".join([name, modes[step.name], fill_in(step.build, own),
                                    step.row, after, fill_in(step.run, own)]))
     return lines
 

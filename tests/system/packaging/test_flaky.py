@@ -168,6 +168,7 @@ def plant_steps(tree, test, release_status=0, trials_status=0):
 for word; do
     case $word in
     corpora-build) word=build/${3#MODE=}/tests/corpus-x ;;
+    units-build) word=build/${3#MODE=}/tests/unit-x ;;
     build/*/tests/*) ;;
     *) continue ;;
     esac
@@ -177,8 +178,10 @@ done
     write(tree, "tests/tools/released", f"""#!/bin/sh
 case $* in --list) echo 2 ;; *--where*) echo /old ;; *) exit {release_status} ;; esac
 """)
-    for name in ("scripts/guarantees", "tests/tools/veto-table"):
+    for name in ("scripts/guarantees", "scripts/lint", "tests/tools/veto-table",
+                 "tests/tools/gate-check", "tests/tools/wake-check"):
         write(tree, name, "#!/bin/sh\n")
+    write(tree, "tests/unit/slow.txt", "x/*\n")
     write(tree, "tests/tools/trials", f"#!/bin/sh\necho t >>runs; exit {trials_status}\n")
     for name in ("machines", "system/chaos", "system/security", "system/python", "system/packaging",
                  "fuzz/corpus/x"):
@@ -213,6 +216,20 @@ def test_ci_fails_for_a_broken_test_a_skipped_trial_and_a_clone_without_releases
     summary = done.stdout.partition("\nSummary:\n")[2]
     assert re.findall(r"(?m)^ *[\d:]+  FAILED  ([\w-]+)", summary) == [
         "last-release", "all-clusters", "trials"]
+
+
+@pytest.mark.parametrize("lint, test, failed", [
+    ("true", "pass", []), ("false", "pass", ["lint"]), ("true", "assert False", ["text"]),
+    ("true", "pytest.skip()", ["text-skips"])])
+def test_ci_goes_on_only_after_the_linters_and_the_checks_of_text(tree, lint, test, failed):
+    variables = plant_steps(tree, "def test_a():\n    pass\n")
+    write(tree, ".ci/run", (TOP / ".ci/run").read_text())
+    write(tree, "scripts/lint", f"#!/bin/sh\n{lint}\n")
+    write(tree, "tests/system/text/test_text.py", f"{HEAD}def test_text():\n    {test}\n")
+    done = run(tree, ".ci/run", **variables)
+    summary = done.stdout.partition("\nSummary:\n")[2]
+    assert re.findall(r"  FAILED  ([\w-]+)", summary) == failed, done.stdout
+    assert (done.returncode, (tree / "runs").exists()) == (len(failed), not failed), done.stdout
 
 
 def test_two_options_run_nothing(tree):

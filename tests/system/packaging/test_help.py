@@ -3,7 +3,7 @@ import shutil
 import subprocess
 
 import pytest
-from paths import TOP
+from paths import BIN, TOP
 
 DIRECTORIES = ["scripts", "tests/bench", "tests/tools", "packaging", "packaging/docker",
                "packaging/examples"]
@@ -24,3 +24,7 @@ def test_help_is_told_and_nothing_is_done(script, tmp_path):
                           capture_output=True, timeout=60, check=False)
     assert (done.returncode, done.stderr) == (0, ""), (done.stdout, done.stderr)
     assert len(done.stdout.split()) > 5
+
+
+def test_the_help_of_the_daemon_names_the_manual():
+    assert f"see {TOP}/docs/" in subprocess.check_output([BIN / "holdfastd", "--help"], text=True)

@@ -141,3 +141,10 @@ def test_help_has_a_dozen_targets_and_the_manual_has_the_other_tests() -> None:
     named = {*shown, *re.findall(r"(?:make |`(?!make ))([a-z-]+)", pages)}
     assert {target for target in targets_of_tests() - named - ALIASES.keys()
             if not re.fullmatch(r".*-(build|programs)|objects|unit-.*", target)} == set()
+
+
+def test_each_slow_unit_test_exists() -> None:
+    tests = [f"{path.parent.name}/{suite}/{name}" for path in TOP.glob("tests/unit/*/*.c")
+             for suite, name in re.findall(r"(?m)^Test\((\w+),\s*(\w+)", path.read_text())]
+    listed = re.findall(r"(?m)^\w.*", (TOP / "tests/unit/slow.txt").read_text())
+    assert listed and [pattern for pattern in listed if not fnmatch.filter(tests, pattern)] == []

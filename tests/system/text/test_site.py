@@ -193,7 +193,6 @@ def test_the_help_of_each_command_names_a_file_of_the_manual() -> None:
         named = re.findall(r"(?m)^Manual: ([^#\n]+)", output_of(BIN / "holdfast", *words, "--help"))
         assert len(named) == 1 and named[0].startswith(f"{TOP}/docs/"), words
         assert os.path.isfile(named[0])
-    assert f"see {TOP}/docs/" in output_of(BIN / "holdfastd", "--help")
 
 
 def test_without_the_markdown_files_the_help_names_the_site(tmp_path: pathlib.Path) -> None:
