@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,6 +19,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "base/os/init_marker.h"
+#include "base/os/pidfd.h"
 #include "base/os/reset_mark.h"
 #include "base/os/spawn.h"
 #include "consensus/storage/epoch.h"
@@ -235,6 +237,19 @@ bool farewell_daemon_runs(const struct config *config)
     return fd < 0 && errno == EWOULDBLOCK;
 }
 
+/* A pidfd of the child that announces this process's start, or -1. */
+static int start_herald_fd = -1;
+
+/* An announcement that arrived after the report of a failure would make the other nodes wait for a
+ * daemon that is gone. The herald's own children die with it. */
+static void stop_start_herald(void)
+{
+    struct pollfd exited = {.fd = start_herald_fd, .events = POLLIN};
+
+    if (start_herald_fd >= 0 && pidfd_kill(start_herald_fd, SIGKILL) == 0)
+        poll(&exited, 1, CALL_MS);
+}
+
 void farewell_tell_trouble(const struct config *config, const char *what, const char *why)
 {
     enum { ENOUGH_MS = 1000 };
@@ -245,6 +260,7 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
     struct message m;
     struct joined member;
 
+    stop_start_herald();
     if (self.disk != NULL && own_id_recall(config->data_dir, &member)) {
         /* If the file `member` is damaged, take this node's id from the configuration; founding
          * nodes have it there. The others check that id against the folder's `identity`. */
@@ -276,7 +292,8 @@ static void tell_all_of_restart(const struct config *config)
     self.disk = small_file_read(config->data_dir, "identity");
     self.keyring = keyring_open_read_only(config);
     for (unsigned i = 0; self.disk != NULL && i < count; i++) {
-        if (!spawn_fork(&calls[i], &(struct spawn_plan){.limit_ms = SPAWN_FOREVER}))
+        if (!spawn_fork(&calls[i], &(struct spawn_plan){.parent_death_signal = SIGKILL,
+                                                        .limit_ms = SPAWN_FOREVER}))
             continue;
         loop_priority_raise();
         _exit(!tell(&self, &peers[i], NULL, NULL));
@@ -321,9 +338,11 @@ static void start_herald(const struct config *config, bool now)
             tell_all_of_restart(config);
         _exit(0);
     }
-    if (now && child.pid != 0 &&
-        pthread_create(&thread, NULL, reap, (void *)(intptr_t)child.pid) == 0)
-        pthread_detach(thread);
+    if (now && child.pid != 0) {
+        start_herald_fd = pidfd_of(child.pid);
+        if (pthread_create(&thread, NULL, reap, (void *)(intptr_t)child.pid) == 0)
+            pthread_detach(thread);
+    }
     spawn_release(&child);
 }
 
