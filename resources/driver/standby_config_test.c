@@ -166,6 +166,7 @@ static enum config_test_outcome run_test(struct test_run *r)
         .output_bytes_max = OUTPUT_BYTES_MAX,
         .keeps_last_output = true, /* A fault follows any number of warnings. */
         .limit_ms = TEST_MS,
+        .excuses_cpu_wait = true,
         .give_up_ms = SPAWN_DYING_MS};
     enum config_test_outcome *shared =
         mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
