@@ -54,6 +54,7 @@ jobs:
           take /opt/holdfast-mingw gcc_impl_win-64
           take /opt/node-26 nodejs=26
           docker exec --interactive ci sh -e <<'END'
+          rm /opt/gcc-16/lib/gcc/*/*/specs # It would give every program an rpath into /opt.
           for name in cc gcc c++ g++; do
             printf '#!/bin/sh\nexec /opt/gcc-16/bin/x86_64-conda-linux-gnu-%s --sysroot=/ "$@"\n' $name \
               >/usr/local/bin/$name

@@ -25,6 +25,8 @@ def test_the_two_commands(codename: str, account: str) -> None:
     with tempfile.TemporaryDirectory(prefix="holdfast-bare-", dir="/var/tmp") as directory:
         run, test = (output_of(BARE_ROOT, f"{directory}/root", codename, compiler, account, target)
                      for target in ("run", "test"))
+        daemon = output_of("readelf", "--dynamic", f"{directory}/root/src/build/release/holdfastd")
+    assert "libc.so.6" in daemon and not re.search("R(UN)?PATH|libgcc", daemon)
     assert re.search(r"(?s)going to install these packages.* libvirt-daemon\b", run)
     assert_shows_the_guest(run)
     assert re.search(r"(?m)^steps: [1-9]\d* passed, \d+ flaky, 0 failed$", test)
