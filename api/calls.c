@@ -3,10 +3,7 @@
 #include <string.h>
 
 /* Shorthands with which calls.def declares the parameters of each API call. */
-#define PARAM(key, type, need) \
-    {                          \
-        key, type, need        \
-    }
+#define PARAM(key, type, need) {key, type, need}
 #define BOOL(key) PARAM(key, PARAM_BOOL, OPTIONAL)
 #define INTEGER(key) PARAM(key, PARAM_INTEGER, OPTIONAL)
 #define TEXT(key) PARAM(key, PARAM_TEXT, OPTIONAL)

@@ -5,9 +5,9 @@
 #include "base/text.h"
 #include "resources/schema/types.h"
 
-const char *const entry_nouns[] = {
-    [ENTRY_CLUSTER] = "cluster", [ENTRY_FENCE] = "fence", [ENTRY_NODE] = "node",
-    [ENTRY_NETWORK] = "network", [ENTRY_GROUP] = "group", [ENTRY_RESOURCE] = "resource"};
+const char *const entry_nouns[] = {[ENTRY_CLUSTER] = "cluster", [ENTRY_FENCE] = "fence",
+                                   [ENTRY_NODE] = "node",       [ENTRY_NETWORK] = "network",
+                                   [ENTRY_GROUP] = "group",     [ENTRY_RESOURCE] = "resource"};
 
 const char *const desired_names[] = {
     [DESIRED_OFFLINE] = "offline", [DESIRED_ONLINE] = "online", [DESIRED_ABSENT] = "absent"};

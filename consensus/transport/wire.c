@@ -17,15 +17,13 @@ struct field {
     size_t offset;
 };
 
-#define FIELD(member)                                     \
-    {                                                     \
-        _Generic(((struct raft_message *)0)->member, bool \
-                 : FIELD_BOOL, unsigned char              \
-                 : FIELD_U8, unsigned short               \
-                 : FIELD_U16, unsigned long long          \
-                 : FIELD_U64),                            \
-            offsetof(struct raft_message, member)         \
-    }
+#define FIELD(member)                             \
+    {_Generic(((struct raft_message *)0)->member, \
+         bool: FIELD_BOOL,                        \
+         unsigned char: FIELD_U8,                 \
+         unsigned short: FIELD_U16,               \
+         unsigned long long: FIELD_U64),          \
+     offsetof(struct raft_message, member)}
 
 /* `version` must be sent: without it, libraft counts the answer to a pre-vote as a vote
  * (recv_request_vote_result.c). */

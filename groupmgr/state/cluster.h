@@ -1,5 +1,5 @@
-/* The state of a cluster, and the questions that it answers. Only cluster_apply() changes the state:
- * groupmgr/groupmgr.h has that, and the rules for threads and pointers. */
+/* The state of a cluster, and the questions that it answers. Only cluster_apply() changes the
+ * state: groupmgr/groupmgr.h has that, and the rules for threads and pointers. */
 #ifndef HOLDFAST_GROUPMGR_STATE_CLUSTER_H
 #define HOLDFAST_GROUPMGR_STATE_CLUSTER_H
 
@@ -113,7 +113,7 @@ uint64_t cluster_next_deadline(const struct cluster *c);
 /* Return whether the rules are to be run once more in a coming lease renewal entry: review.h. */
 bool cluster_awaits_review(const struct cluster *c);
 
-uint64_t cluster_index(const struct cluster *c); /* Commands applied. */
+uint64_t cluster_index(const struct cluster *c);  /* Commands applied. */
 uint64_t cluster_now_ms(const struct cluster *c); /* Last stamp. */
 /* Get how far a stamp must be behind the last one to set the time back. UINT64_MAX: no stamp sets
  * the time back. */
@@ -135,7 +135,7 @@ uint32_t highest_common_level(const struct cluster *c);
  * refuse what an up-to-date one accepts. */
 [[nodiscard]] uint32_t check_command_functional_level(const struct cluster *c,
                                                       const struct command *cmd, struct reply *ret);
-/* Get the epoch: 1 at first, and one more each time that a majority was lost for good and the
+/* Get the epoch: 1 at first, and one more each time that a majority was lost permanently and the
  * cluster went on without it. Nodes of an older epoch do not belong to this cluster. */
 uint32_t cluster_epoch(const struct cluster *c);
 const struct settings *cluster_settings(const struct cluster *c);
@@ -189,7 +189,7 @@ uint64_t lease_with_drift_ms(uint32_t lease_ms);
 /* Return whether a voter may renew the lease of this incarnation without the log. */
 bool node_may_renew_lease_with_voters(const struct cluster *c, uint32_t id, uint64_t incarnation);
 /* Return whether the last incarnation of `n` may still run on another machine, or with another copy
- * of the data folder. If so, a NODE_UP of `n` with the facts `next` is refused. */
+ * of the data directory. If so, a NODE_UP of `n` with the facts `next` is refused. */
 bool node_may_run_elsewhere(const struct cluster *c, const struct node *n,
                             const struct life_facts *next);
 
@@ -204,8 +204,8 @@ bool node_has_budgets(const struct cluster *c, const struct node *n);
  * reported that the node is no longer in the raft configuration. The id never returns to the
  * configuration: ids are not reused. */
 bool cluster_departed(const struct cluster *c, uint32_t id, bool *ret_removed);
-/* Return whether the data folder of node `id` was given up. The node comes back with an empty
- * folder and another id, and then `id` counts as evicted. */
+/* Return whether the data directory of node `id` was given up. The node comes back with an empty
+ * directory and another id, and then `id` counts as evicted. */
 bool cluster_node_awaits_replacement(const struct cluster *c, uint32_t id);
 /* Walk the evicted nodes that must still be removed from the raft configuration, by id. Start with
  * `after` 0; the result 0 is the end. */

@@ -1,6 +1,7 @@
 /* The answer to node.metrics: what this daemon has counted (node/replica/metrics.h), and what its
  * replica shows, in the few fields that monitoring needs. The call never waits for other
  * nodes. Groups come in pages, so that no answer takes long to make. */
+#include "node/replica/metrics.h"
 #include "base/clock.h"
 #include "base/histogram.h"
 #include "base/version.h"
@@ -13,7 +14,6 @@
 #include "node/host/config/config.h"
 #include "node/peers/datagrams_serve.h"
 #include "node/peers/space.h"
-#include "node/replica/metrics.h"
 #include "node/replica/replica.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/copy_metrics.h"

@@ -12,8 +12,8 @@
 #include "base/memory.h"
 #include "net/rpc/rpc.h"
 
-#define MS(ms) ((uint64_t)(ms)*1000)
-#define PERCENT(percent) ((uint64_t)(percent)*10000)
+#define MS(ms) ((uint64_t)(ms) * 1000)
+#define PERCENT(percent) ((uint64_t)(percent) * 10000)
 
 /* Buckets for the lease time left at renewal. The fine steps cover the timing profiles `fast` and
  * `default`; [timing] allows leases of up to ten minutes. */

@@ -15,7 +15,7 @@
 #include "resources/guardian/exec.h"
 
 #define ACL_ATTRIBUTE "system.posix_acl_access"
-#define NO_USER ((uid_t)-1)
+#define NO_USER ((uid_t) - 1)
 
 bool exec_find_group(const char *group, gid_t *ret)
 {

@@ -14,12 +14,12 @@ struct field {
     size_t offset;
 };
 
-#define FIELD(object, member)                                                                   \
-    {                                                                                           \
-        _Generic(((struct object *)0)->member, uint32_t: FIELD_U32, uint64_t: FIELD_U64,      \
-                 const char *: FIELD_TEXT),                                                   \
-            offsetof(struct object, member) \
-    }
+#define FIELD(object, member)               \
+    {_Generic(((struct object *)0)->member, \
+         uint32_t: FIELD_U32,               \
+         uint64_t: FIELD_U64,               \
+         const char *: FIELD_TEXT),         \
+     offsetof(struct object, member)}
 
 static const struct field account_fields[] = {
     FIELD(described_account, user),          FIELD(described_account, is_privileged),
@@ -67,10 +67,7 @@ struct table {
     size_t object_size;
 };
 
-#define TABLE(key, fields, object)                        \
-    {                                                     \
-        key, fields, COUNT(fields), sizeof(struct object) \
-    }
+#define TABLE(key, fields, object) {key, fields, COUNT(fields), sizeof(struct object)}
 static const struct table accounts = TABLE("accounts", account_fields, described_account);
 static const struct table paths = TABLE("paths", path_fields, described_path);
 static const struct table ports = TABLE("ports", port_fields, described_port);

@@ -23,7 +23,7 @@ static const char *remembered_name(bool is_group, unsigned id)
         unsigned id;
         const char *text;
         struct name *next;
-    } * names;
+    } *names;
     struct name *n = names;
 
     while (n != NULL && (n->is_group != is_group || n->id != id))

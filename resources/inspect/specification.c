@@ -28,7 +28,7 @@ struct builder {
     struct named {
         const struct found_path *found;
         const struct mention *by;
-    } * named;
+    } *named;
     const struct found_path *served[SERVED_DIRECTORIES_MAX];
     unsigned named_count, served_count, subdirectories, output_files, served_files;
     bool has_root;

@@ -12,22 +12,27 @@ extern const struct measure_word kill_or_stop[];
 
 /* Each macro takes more members of struct type_property as its last arguments, such as MS or
  * `.required = true`. */
-#define TEXT(name_, default_, description_, ...)                                               \
-    {                                                                                          \
-        .name = name_, .kind = TYPE_SZ, .default_text = default_, .description = description_, \
-        __VA_ARGS__                                                                            \
-    }
-#define TEXTS(name_, description_, ...)                                                        \
-    {                                                                                          \
-        .name = name_, .kind = TYPE_MULTI_SZ, .default_text = "", .description = description_, \
-        __VA_ARGS__                                                                            \
-    }
+#define TEXT(name_, default_, description_, ...) \
+    {.name = name_,                              \
+     .kind = TYPE_SZ,                            \
+     .default_text = default_,                   \
+     .description = description_,                \
+     __VA_ARGS__}
+#define TEXTS(name_, description_, ...) \
+    {.name = name_,                     \
+     .kind = TYPE_MULTI_SZ,             \
+     .default_text = "",                \
+     .description = description_,       \
+     __VA_ARGS__}
 /* `default_` is a literal number. */
-#define NUMBER(name_, default_, max_, description_, ...)                           \
-    {                                                                              \
-        .name = name_, .kind = TYPE_DWORD, .max = max_, .default_dword = default_, \
-        .default_text = #default_, .description = description_, __VA_ARGS__        \
-    }
+#define NUMBER(name_, default_, max_, description_, ...) \
+    {.name = name_,                                      \
+     .kind = TYPE_DWORD,                                 \
+     .max = max_,                                        \
+     .default_dword = default_,                          \
+     .default_text = #default_,                          \
+     .description = description_,                        \
+     __VA_ARGS__}
 #define SWITCH(name_, default_, description_, ...) \
     NUMBER(name_, default_, 1, description_, .measure = {.words = measure_switch}, __VA_ARGS__)
 #define SECRETS(description_, ...)                                                          \

@@ -1,5 +1,5 @@
-#include "node/replica/history/stories.h"
 #include "tests/scenarios/stage.h"
+#include "node/replica/history/stories.h"
 
 #include <stdarg.h>
 #include <stdio.h>

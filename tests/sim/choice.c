@@ -34,7 +34,7 @@ static struct recording {
     size_t count;
     struct decision made[RECORDED_MAX];
     uint64_t began_ns[RECORDED_MAX]; /* By step: when its call began; 0: never. */
-} * recording;
+} *recording;
 
 bool choices_are_drawn(void)
 {

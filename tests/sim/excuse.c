@@ -211,7 +211,7 @@ static struct {
 
 static struct {
     _Atomic uint64_t judged, excused;
-} * sums;
+} *sums;
 
 static bool is_off[EXCUSES];
 

@@ -28,6 +28,7 @@
  *   online then is.
  *
  * A frozen process counts as stopped unless it has SelfFencing. excuse.c lists the exemptions. */
+#include "tests/sim/oracle.h"
 #include "groupmgr/check.h"
 #include "groupmgr/rules/clock.h"
 #include "groupmgr/state/management.h"
@@ -37,7 +38,6 @@
 #include "tests/sim/dependencies.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/keys.h"
-#include "tests/sim/oracle.h"
 
 #include <assert.h>
 #include <inttypes.h>

@@ -26,7 +26,7 @@ static struct past {
         was_lost_beside_a_failure;
     bool has_lost_its_target, was_moved_while_stopped;
     struct past *next;
-} * pasts;
+} *pasts;
 
 static struct past *past_of(uint64_t resource)
 {

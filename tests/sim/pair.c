@@ -105,7 +105,7 @@ void pair_repair(void)
     struct tiebreaker_status s;
 
     if (setting == NULL || !clients_idle() ||
-        sim.now_ns - operator.repaired_ns<REPAIR_EVERY_S * SECONDS)
+        sim.now_ns - operator.repaired_ns < REPAIR_EVERY_S * SECONDS)
         return;
     operator.repaired_ns = sim.now_ns;
     if (setting->kind == TIEBREAKER_FENCING && lacks_fence_level(c))

@@ -123,7 +123,7 @@ static void plan_recovery(struct plan *p, uint64_t at_ms)
 
 void pair_plan(struct schedule *to, uint64_t at_ms)
 {
-    static void (*const episodes[])(struct plan * p) = {
+    static void (*const episodes[])(struct plan *p) = {
         plan_store_fault,    plan_store_fault, plan_store_fault,   plan_lost_claims,
         plan_reboots,        plan_reboots,     plan_stale_return,  plan_broken_reunion,
         plan_broken_reunion, plan_lost_record, plan_other_witness, plan_other_witness,

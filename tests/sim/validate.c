@@ -1,6 +1,6 @@
 /* Simulated nodes have no machine to validate (node/calls/validate/validate.h). */
-#include "node/calls/validate/root_warning.h"
 #include "node/calls/validate/validate.h"
+#include "node/calls/validate/root_warning.h"
 
 #include "base/error.h"
 

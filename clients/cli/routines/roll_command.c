@@ -1,9 +1,9 @@
 /* The command line of `cluster roll`: begins, continues, shows or aborts a rolling restart. */
+#include "clients/cli/routines/roll_command.h"
 #include "api/roll.h"
 #include "base/digest.h"
 #include "clients/cli/call/connect.h"
 #include "clients/cli/call/settle.h"
-#include "clients/cli/routines/roll_command.h"
 
 enum { ANSWER_MS = 10000 }; /* Timeout of one API call; most are retried at the next poll. */
 

@@ -11,7 +11,7 @@ extern "C" {
 #define HOLDFAST_NODE_PAUSE_WAIT_FOR_LOCKS 0x00010000
 
 /* A service passes this handle to lock, renew and unlock its own resource, without permissions. */
-#define HOLDFAST_OWN_RESOURCE ((HRESOURCE)(LONG_PTR)-2)
+#define HOLDFAST_OWN_RESOURCE ((HRESOURCE)(LONG_PTR) - 2)
 
 typedef enum HOLDFAST_LOCK_HOLDER {
     HoldfastLockHolderDriver = 1, /* The resource type's driver, as during a VM's backup. */

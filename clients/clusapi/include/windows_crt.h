@@ -81,7 +81,7 @@ HOLDFAST_EXPORTS_END
 #define HOLDFAST_ARRAY_FORM(name, unit, type)                   \
     extern "C++" template <size_t size, typename... Rest>       \
     inline auto name(unit(&to)[size], type first, Rest... rest) \
-        ->decltype(name(&to[0], size, first, rest...))          \
+        -> decltype(name(&to[0], size, first, rest...))         \
     {                                                           \
         return name(&to[0], size, first, rest...);              \
     }

@@ -179,7 +179,7 @@ typedef struct _SECURITY_DESCRIPTOR_RELATIVE {
 #define INFINITE 0xFFFFFFFFU
 #define MAX_PATH 260
 #define MAXDWORD 0xFFFFFFFFU
-#define INVALID_HANDLE_VALUE ((HANDLE)(LONG_PTR)-1)
+#define INVALID_HANDLE_VALUE ((HANDLE)(LONG_PTR) - 1)
 #define MAXBYTE 0xFF
 #define MAXWORD 0xFFFF
 #define ANYSIZE_ARRAY 1
@@ -206,7 +206,7 @@ typedef struct _SECURITY_DESCRIPTOR_RELATIVE {
 #endif
 #ifndef CONTAINING_RECORD
 #define CONTAINING_RECORD(address, type, field) \
-    ((type *)(void *)((char *)(address)-offsetof(type, field)))
+    ((type *)(void *)((char *)(address) - offsetof(type, field)))
 #endif
 #define RTL_FIELD_SIZE(type, field) (sizeof(((type *)0)->field))
 #define RTL_NUMBER_OF(array) (sizeof(array) / sizeof((array)[0]))
@@ -217,9 +217,9 @@ typedef struct _SECURITY_DESCRIPTOR_RELATIVE {
 #define HOLDFAST_GUID_ADDRESS(guid) (guid)
 #endif
 #define UNREFERENCED_PARAMETER(parameter) ((void)(parameter))
-#define LOWORD(value) ((WORD)((DWORD_PTR)(value)&0xFFFF))
+#define LOWORD(value) ((WORD)((DWORD_PTR)(value) & 0xFFFF))
 #define HIWORD(value) ((WORD)(((DWORD_PTR)(value) >> 16) & 0xFFFF))
-#define LOBYTE(value) ((BYTE)((DWORD_PTR)(value)&0xFF))
+#define LOBYTE(value) ((BYTE)((DWORD_PTR)(value) & 0xFF))
 #define HIBYTE(value) ((BYTE)(((DWORD_PTR)(value) >> 8) & 0xFF))
 #define MAKELONG(low, high) ((LONG)(((WORD)(low)) | ((DWORD)((WORD)(high))) << 16))
 #define MAKEWORD(low, high) ((WORD)(((BYTE)(low)) | ((WORD)((BYTE)(high))) << 8))

@@ -55,7 +55,7 @@ static unsigned next_argument_kind(struct formatter *f)
     return kind;
 }
 
-/* NOLINTBEGIN(clang-analyzer-valist.Uninitialized): format_append() has copied the list. */
+/* NOLINTBEGIN(clang-analyzer-security.VAList): format_append() has copied the list. */
 
 static int parse_width_or_precision(struct formatter *f)
 {
@@ -291,7 +291,7 @@ static bool format_print(struct formatter *f)
     return true;
 }
 
-/* NOLINTEND(clang-analyzer-valist.Uninitialized) */
+/* NOLINTEND(clang-analyzer-security.VAList) */
 
 int format_append(struct bytes *out, enum width w, holdfast_kinds kinds, const void *format,
                   va_list arguments)

@@ -72,7 +72,7 @@ static DWORD_PTR insert_value(const struct message_builder *m, unsigned number)
 
     if (m->flags & FORMAT_MESSAGE_ARGUMENT_ARRAY)
         return ((const DWORD_PTR *)(const void *)m->arguments)[number - 1];
-    va_copy(list, *m->arguments); /* NOLINT(clang-analyzer-valist.Uninitialized): the caller's. */
+    va_copy(list, *m->arguments); /* NOLINT(clang-analyzer-security.VAList): the caller's. */
     while (number-- > 0)
         value = va_arg(list, DWORD_PTR);
     va_end(list);

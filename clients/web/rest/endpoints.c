@@ -1,10 +1,8 @@
 /* The table of REST endpoints. A new API call gets a row here, or one in `unrouted_calls`. */
 #include "clients/web/rest/request.h"
 
-#define ROW(method, at, operation, name, text, ...)                                             \
-    {                                                                                           \
-        .verb = method, .path = at, .id = operation, .call = name, .summary = text, __VA_ARGS__ \
-    }
+#define ROW(method, at, operation, name, text, ...) \
+    {.verb = method, .path = at, .id = operation, .call = name, .summary = text, __VA_ARGS__}
 #define GET(path, id, call, summary, ...) ROW("GET", path, id, call, summary, .answer = __VA_ARGS__)
 /* A read-only endpoint that uses POST, because its parameters need a body. */
 #define ASK(path, id, call, summary, ...) \

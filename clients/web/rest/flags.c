@@ -5,10 +5,7 @@
 static const struct measure_word failbacks[] = {{"none", 0}, {"now", 1}, {"policy", 2}, {0}};
 static const struct measure_word fence_actions[] = {{"off", 1}, {"reboot", 2}, {0}};
 
-#define SWITCH(call, name, bit, text) \
-    {                                 \
-        call, name, bit, NULL, text   \
-    }
+#define SWITCH(call, name, bit, text) {call, name, bit, NULL, text}
 #define IGNORE_LOCKED(call) \
     SWITCH(call, "ignore_locked", 0x1, "Proceed even if a resource is locked.")
 #define IGNORE_AFFINITY(call, bit) \

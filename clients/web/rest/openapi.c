@@ -58,10 +58,10 @@ static const struct meaning {
 static struct value schema_of_param(struct arena *a, const struct endpoint *e,
                                     const struct param *p)
 {
-    static const char *const types[] = {
-        [PARAM_BOOL] = "bool",  [PARAM_INTEGER] = "int", [PARAM_TEXT] = "text",
-        [PARAM_NAME] = "text",  [PARAM_BYTES] = "bytes", [PARAM_TEXTS] = "[text]",
-        [PARAM_LIST] = "[any]", [PARAM_MAP] = "map"};
+    static const char *const types[] = {[PARAM_BOOL] = "bool",   [PARAM_INTEGER] = "int",
+                                        [PARAM_TEXT] = "text",   [PARAM_NAME] = "text",
+                                        [PARAM_BYTES] = "bytes", [PARAM_TEXTS] = "[text]",
+                                        [PARAM_LIST] = "[any]",  [PARAM_MAP] = "map"};
     const char *type = p->type == PARAM_TEXTS && endpoint_is_patch(e) ? "[text]?" : types[p->type];
 
     for (size_t i = 0; i < sizeof meanings / sizeof meanings[0]; i++) {

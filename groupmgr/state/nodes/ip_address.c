@@ -75,7 +75,7 @@ struct ip_address ip_subnet(const struct ip_address *a)
     struct ip_address subnet = *a;
 
     for (unsigned bit = a->prefix_length; bit < 8 * sizeof subnet.bytes; bit++)
-        subnet.bytes[bit / 8] &= (uint8_t) ~(0x80u >> bit % 8);
+        subnet.bytes[bit / 8] &= (uint8_t)~(0x80u >> bit % 8);
     return subnet;
 }
 

@@ -1,6 +1,6 @@
+#include "groupmgr/state/resources/claim.h"
 #include "base/array.h"
 #include "base/text.h"
-#include "groupmgr/state/resources/claim.h"
 
 #include <arpa/inet.h>
 #include <string.h>

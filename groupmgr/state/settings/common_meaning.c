@@ -4,26 +4,11 @@
 #include "groupmgr/state/resources/unmanaged.h"
 #include "groupmgr/state/settings/properties.h"
 
-#define PLAIN \
-    {         \
-        0     \
-    }
-#define SWITCH                  \
-    {                           \
-        .words = measure_switch \
-    }
-#define IN(unit_)            \
-    {                        \
-        .unit = UNIT_##unit_ \
-    }
-#define CHOICE(words_)    \
-    {                     \
-        .words = (words_) \
-    }
-#define IN_OR(unit_, words_)                    \
-    {                                           \
-        .unit = UNIT_##unit_, .words = (words_) \
-    }
+#define PLAIN {0}
+#define SWITCH {.words = measure_switch}
+#define IN(unit_) {.unit = UNIT_##unit_}
+#define CHOICE(words_) {.words = (words_)}
+#define IN_OR(unit_, words_) {.unit = UNIT_##unit_, .words = (words_)}
 
 static const struct measure_word restart_actions[] = {
     {"none", 0}, {"restart", 1}, {"failover", 2}, {NULL, 0}};

@@ -139,25 +139,19 @@ static bool http_probe_is_valid(const char *text, size_t)
 
 /* ----------------------------------------------------------------- tables */
 
-#define NUMBER(member_of, member, label, low, high, standard, ...) \
-    {                                                              \
-        .property = {.name = label,                                \
-                     .type = PROPERTY_DWORD,                       \
-                     .min = low,                                   \
-                     .max = high,                                  \
-                     .preset = standard},                          \
-        .offset = offsetof(struct member_of, member), __VA_ARGS__  \
-    }
-#define TEXT(member_of, member, label, ...)                       \
-    {                                                             \
-        .property = {.name = label, .type = PROPERTY_SZ},         \
-        .offset = offsetof(struct member_of, member), __VA_ARGS__ \
-    }
-#define LIST(member_of, member, label, ...)                       \
-    {                                                             \
-        .property = {.name = label, .type = PROPERTY_MULTI_SZ},   \
-        .offset = offsetof(struct member_of, member), __VA_ARGS__ \
-    }
+#define NUMBER(member_of, member, label, low, high, standard, ...)                             \
+    {.property =                                                                               \
+         {.name = label, .type = PROPERTY_DWORD, .min = low, .max = high, .preset = standard}, \
+     .offset = offsetof(struct member_of, member),                                             \
+     __VA_ARGS__}
+#define TEXT(member_of, member, label, ...)            \
+    {.property = {.name = label, .type = PROPERTY_SZ}, \
+     .offset = offsetof(struct member_of, member),     \
+     __VA_ARGS__}
+#define LIST(member_of, member, label, ...)                  \
+    {.property = {.name = label, .type = PROPERTY_MULTI_SZ}, \
+     .offset = offsetof(struct member_of, member),           \
+     __VA_ARGS__}
 #define MINUS_ONE .property.or_minus_one = true
 #define HANDLER .for_handler = true
 #define CLASSES .is_valid = affinity_classes_are_valid, .wants = "at most 32 names"

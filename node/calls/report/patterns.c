@@ -1,5 +1,5 @@
-#include "base/array.h"
 #include "node/calls/report/patterns.h"
+#include "base/array.h"
 
 #include <ctype.h>
 #include <strings.h>
@@ -230,6 +230,6 @@ void patterns_find_secrets(struct secret_marks *m)
                                      mask_base64_key,           mask_long_hex_digest};
 
     for (size_t i = 0; i < COUNT(rules); i++)
-        for (size_t at = 0, len; at<m->len; at += len> 0 ? len : 1)
+        for (size_t at = 0, len; at < m->len; at += len > 0 ? len : 1)
             len = rules[i](m, m->text + at);
 }

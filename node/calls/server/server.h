@@ -70,7 +70,7 @@ struct api {
     struct store_steps *store_steps;    /* node/calls/witness_setup/steps.h */
     struct tunnel_grant *tunnel_grants; /* node/calls/tunnel/calls.c */
     struct discovery *discoveries;      /* node/calls/proposal/call.c */
-    struct report_job *report; /* node/calls/report/job.h; NULL: none. */
+    struct report_job *report;          /* node/calls/report/job.h; NULL: none. */
     struct recent_callers seen;
     struct recent_unlocks unlocks;
     struct permission_recheck recheck;

@@ -164,7 +164,7 @@ struct story {
     struct story_event {
         struct event event;
         uint64_t number;
-    } * events[STORY_EVENTS_MAX]; /* The first events, except resource starts and stops. */
+    } *events[STORY_EVENTS_MAX]; /* The first events, except resource starts and stops. */
     unsigned event_count;
     bool has_more_events;
 

@@ -5,8 +5,8 @@
 
 const char *fencing_step_name(enum fencing_step step)
 {
-    static const char *const names[] = {
-        [FENCING_STEP_DEVICE] = "device", [FENCING_STEP_BY_HAND] = "by-hand"};
+    static const char *const names[] = {[FENCING_STEP_DEVICE] = "device",
+                                        [FENCING_STEP_BY_HAND] = "by-hand"};
 
     return names[step];
 }

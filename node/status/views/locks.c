@@ -148,8 +148,8 @@ const char *describe_lock_blocking_drain(const struct cluster *c, const struct n
 static void write_resource_lock(const struct view *v, const struct resource *r,
                                 const struct resource_lock *lock, struct sink *s)
 {
-    static const char *const abandonments[] = {
-        [LOCK_WORK_FAILED] = "failed", [LOCK_WORK_UNREPORTED] = "expired"};
+    static const char *const abandonments[] = {[LOCK_WORK_FAILED] = "failed",
+                                               [LOCK_WORK_UNREPORTED] = "expired"};
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map(s, 13);

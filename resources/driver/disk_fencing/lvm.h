@@ -13,7 +13,7 @@ struct lvm_report {
     unsigned count;
     struct lvm_row {
         const char *fields[LVM_FIELDS];
-    } * rows;
+    } *rows;
 };
 
 /* `argv` begins with "lvm". */

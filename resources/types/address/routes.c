@@ -86,7 +86,7 @@ static void add_peer_address(const struct value *owner, const char *field, uint8
 static void read_peer_addresses(struct driver *d, uint32_t limit_ms)
 {
     const struct value *nodes = daemon_query("node.list", NULL, NULL, limit_ms, &d->call);
-    uint8_t(*found)[16] = arena_alloc(&d->call, sizeof peers);
+    uint8_t (*found)[16] = arena_alloc(&d->call, sizeof peers);
     size_t count = 0;
 
     if (nodes == NULL || nodes->type != VALUE_ARRAY)
@@ -102,7 +102,7 @@ static void read_peer_addresses(struct driver *d, uint32_t limit_ms)
     if (knows_peers && memcmp(peers, found, sizeof peers) == 0)
         return;
     memcpy(peers, found, sizeof peers);
-    facts.peers = (const uint8_t(*)[16])peers;
+    facts.peers = (const uint8_t (*)[16])peers;
     facts.peer_count = count;
     knows_peers = has_changed = true;
     route_table_attach_filter(changes, &facts);

@@ -1,5 +1,5 @@
-"""Voters that have forgotten (node/quorum/membership/rollback.h): whoever starts on a data directory
-that was restored, emptied or copied is refused, and no acknowledged change is lost by it."""
+"""Voters that have forgotten (node/quorum/membership/rollback.h): whoever starts on a data
+directory that was restored, emptied or copied is refused, and no acknowledged change is lost."""
 
 import contextlib
 import os

@@ -39,7 +39,7 @@ def dead_names(text: str, site: pathlib.Path) -> Iterator[str]:
 
 def source_files() -> Iterator[pathlib.Path]:
     for directory, below, files in os.walk(TOP):
-        below[:] = set(below) - {".git", "build", "__pycache__"}
+        below[:] = set(below) - {".git", "build", "node_modules", "__pycache__"}
         for path in (pathlib.Path(directory, file) for file in files):
             if not str(path.relative_to(TOP)).startswith(NAMES_OTHER_PAGES) and path.is_file():
                 yield path

@@ -9,10 +9,8 @@
 #include "tests/unit/groupmgr/world.h"
 
 #define DISK "File System"
-#define TEXT(key, value)                                                                     \
-    {                                                                                        \
-        &(struct property){.name = (key), .text = (value), .text_len = sizeof(value) - 1}, 1 \
-    }
+#define TEXT(key, value) \
+    {&(struct property){.name = (key), .text = (value), .text_len = sizeof(value) - 1}, 1}
 #define CREATE(resource, in, device)                                       \
     {                                                                      \
         .kind = COMMAND_RESOURCE_CREATE, .name = (resource), .settings = { \
@@ -21,10 +19,8 @@
             .properties = TEXT("Device", device)                           \
         }                                                                  \
     }
-#define SET(resource, key, value)                                                                 \
-    {                                                                                             \
-        .kind = COMMAND_RESOURCE_SET, .name = (resource), .settings.properties = TEXT(key, value) \
-    }
+#define SET(resource, key, value) \
+    {.kind = COMMAND_RESOURCE_SET, .name = (resource), .settings.properties = TEXT(key, value)}
 
 enum { ISOLATED = ERROR_CLUSTER_NODE_ISOLATED };
 enum wait { FOR_FENCING, FOR_BUDGET };

@@ -8,14 +8,9 @@
 
 enum { FAILED = ERROR_CLUSTER_DATABASE_UPDATE_CONDITION_FAILED };
 
-#define KEY(verb, path)                         \
-    {                                           \
-        REGISTRY_##verb, path, NULL, 0, NULL, 0 \
-    }
-#define VALUE(verb, path, name, text)                                             \
-    {                                                                             \
-        REGISTRY_##verb, path, name, 3, (const uint8_t *)(text), sizeof(text) - 1 \
-    }
+#define KEY(verb, path) {REGISTRY_##verb, path, NULL, 0, NULL, 0}
+#define VALUE(verb, path, name, text) \
+    {REGISTRY_##verb, path, name, 3, (const uint8_t *)(text), sizeof(text) - 1}
 #define WRITE(w, ...)                                                 \
     write_steps(w, (const struct registry_step[]){__VA_ARGS__},       \
                 sizeof((const struct registry_step[]){__VA_ARGS__}) / \

@@ -7,10 +7,7 @@
 #include "base/error.h"
 
 #define PAGE "docs/api/calls.md"
-#define TEXT(text)                                                \
-    {                                                             \
-        .type = VALUE_STR, .len = sizeof(text) - 1, .str = (text) \
-    }
+#define TEXT(text) {.type = VALUE_STR, .len = sizeof(text) - 1, .str = (text)}
 
 /* Check a call of `m` with one parameter. */
 static uint32_t check_one(const struct method *m, const char *key, struct value value,

@@ -36,8 +36,8 @@ struct update {
     struct xml *listed[METADATA_KINDS]; /* libvirt's lists. */
 };
 
-static const char *const list_names[METADATA_KINDS] = {
-    [METADATA_CHECKPOINT] = "checkpoints", [METADATA_SNAPSHOT] = "snapshots"};
+static const char *const list_names[METADATA_KINDS] = {[METADATA_CHECKPOINT] = "checkpoints",
+                                                       [METADATA_SNAPSHOT] = "snapshots"};
 
 /* ------------------------------------------------------------------- entries */
 

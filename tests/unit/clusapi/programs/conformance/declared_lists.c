@@ -7,6 +7,7 @@
 #define NUMBER(value) {{CLUSPROP_SYNTAX_LIST_VALUE_DWORD}, sizeof(DWORD), value}
 #define DECLARED(list) (BYTE *)&(list), sizeof(list)
 
+// NOLINTBEGIN(bugprone-macro-parentheses): `list` is the name that is declared.
 #define TEXT_LIST(list, name, text)                  \
     struct {                                         \
         DWORD count;                                 \
@@ -14,6 +15,7 @@
         CLUSPROP_SZ_DECLARE(value, ARRAYSIZE(text)); \
         DWORD end;                                   \
     } list = {1, NAMED(name), {{CLUSPROP_SYNTAX_LIST_VALUE_SZ}, sizeof(text), text}, 0}
+// NOLINTEND(bugprone-macro-parentheses)
 
 /* The dummy's instruction is last, so it is found only if all before it have the right size. */
 static struct {
