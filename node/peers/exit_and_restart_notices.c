@@ -254,13 +254,13 @@ void farewell_tell_trouble(const struct config *config, const char *what, const 
 {
     enum { ENOUGH_MS = 1000 };
     struct speaker self = {.config = config, .disk = small_file_read(config->data_dir, "identity")};
-    uint64_t until_ms = clock_boot_ms() + ENOUGH_MS;
     struct peers_file_entry peers[NODES_MAX];
     unsigned count = peers_file_read(config->data_dir, peers);
     struct message m;
     struct joined member;
 
     stop_start_herald();
+    uint64_t until_ms = clock_boot_ms() + ENOUGH_MS;
     if (self.disk != NULL && own_id_recall(config->data_dir, &member)) {
         /* If the file `member` is damaged, take this node's id from the configuration; founding
          * nodes have it there. The others check that id against the folder's `identity`. */
