@@ -66,7 +66,8 @@ $(BUILD)/base/%.o $(BUILD)/groupmgr/%.o: LAST += -O1
 # By this symbol the benchmarks know the build, and refuse it: tests/lib/optimized.py.
 $(OUT)/holdfastd: private LINK_FLAGS = -Wl,--defsym=holdfast_is_unoptimized=0
 endif
-# -fhardened would warn about each of its parts that the caller's flags override, or that -O0 rules out.
+# -fhardened also clears local variables, except for large buffers with the attribute `uninitialized`.
+# It would warn about each of its parts that the caller's flags override, or that -O0 rules out.
 OWN_CFLAGS   += -fhardened -Wno-hardened
 OWN_LDFLAGS  += -Wl,-z,relro,-z,now
 endif

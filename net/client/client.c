@@ -240,6 +240,7 @@ uint32_t client_call(struct client *c, const char *method, const struct bytes *p
         return ERROR_INVALID_PARAMETER;
     }
     rc = client_stream_send(c->stream, &frame, deadline_ms);
+    bytes_release(&frame); /* The wait may be long. */
     if (rc == 0)
         rc = response_wait(c, deadline_ms, a, &code, &result, message_at);
     if (rc != 0)

@@ -67,7 +67,7 @@ static int send_ciphertext(struct client_stream *s, uint64_t deadline_ms)
 
 static int receive_ciphertext(struct client_stream *s, uint64_t deadline_ms)
 {
-    uint8_t buffer[READ_SIZE];
+    __attribute__((uninitialized)) uint8_t buffer[READ_SIZE];
     size_t len = 0;
     int rc = socket_receive(s->fd, buffer, sizeof buffer, deadline_ms, &len);
 

@@ -216,7 +216,7 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *)
 void rpc_read_now(struct rpc_conn *c)
 {
     /* Most requests are short, and a large buffer for each would cost more than a copy. */
-    char first[READ_SIZE];
+    __attribute__((uninitialized)) char first[READ_SIZE];
     uv_buf_t room = c->in.size == 0 ? uv_buf_init(first, sizeof first) : read_room(c);
     uv_os_fd_t fd = -1;
     ssize_t n;

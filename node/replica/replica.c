@@ -511,13 +511,14 @@ void replica_snapshot(const struct replica *r, struct bytes *out)
 static uint32_t decode_state(const uint8_t *state, size_t len, struct cluster **ret,
                              struct state_fault *ret_fault)
 {
-    [[gnu::cleanup(arena_release)]] struct arena arena = {0};
+    struct arena arena = {0};
     const struct value *v;
     uint32_t code = msgpack_read(state, len, &arena, &v);
 
     *ret_fault = (struct state_fault){"it is not MessagePack"};
     if (code == 0)
         code = cluster_read_with_fault(v, ret, ret_fault);
+    arena_release(&arena);
     if (code == 0 && verify_policy(*ret, ret_fault))
         ret_fault->text[0] = '\0';
     return code;

@@ -43,7 +43,7 @@ void netlink_end_nest(struct netlink_request *r, struct rtattr *nest)
 
 static int read_answer(int fd, void (*on_message)(const struct nlmsghdr *m, void *data), void *data)
 {
-    _Alignas(struct nlmsghdr) uint8_t packet[ANSWER_BYTES];
+    __attribute__((uninitialized)) alignas(struct nlmsghdr) uint8_t packet[ANSWER_BYTES];
     bool changed = false;
     ssize_t n;
 

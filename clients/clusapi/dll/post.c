@@ -209,9 +209,10 @@ static struct bytes make_body(const struct post *p, const struct bytes *frame)
 bool post_connect_and_verify(struct post *p, const struct bytes *frame)
 {
     static const wchar_t headers[] = L"Content-Type: " MEDIA_TYPE L"\r\nAccept: " MEDIA_TYPE;
-    [[gnu::cleanup(bytes_release)]] struct bytes body = make_body(p, frame);
+    struct bytes body = make_body(p, frame);
     DWORD len = (DWORD)body.len;
 
+    bytes_release(&body);
     p->request = WinHttpOpenRequest(p->server->connection, L"POST", L"/api/v1/rpc", NULL, NULL,
                                     NULL, WINHTTP_FLAG_SECURE);
     if (p->request == NULL || !request_configure(p->request, p->is_stream) ||

@@ -218,8 +218,7 @@ void rest_serve_operation(struct rest *r)
     tree_put(r->arena, &r->params, "ended", tree_bool(true));
     change_feed_wait(r->x->web->changes, 0, &seen);
     while (r->x->status == 0) {
-        /* One arena per poll: a wait may make hundreds of polls. */
-        [[gnu::cleanup(arena_release)]] struct arena a = {0};
+        struct arena a = {0}; /* One arena per poll: a wait may make hundreds of polls. */
         struct value op = TREE_NIL;
         uint32_t code = operation_read(r, &a, &op);
         unsigned ms = value_is_true(&op, "watched") ? WATCHED_POLL_MS : POLL_MS;
@@ -228,6 +227,7 @@ void rest_serve_operation(struct rest *r)
             rest_answer_error(r, code);
         else if (value_is_true(&op, "ended") || clock_boot_ms() >= until_ms)
             http_answer_json(r->x, 200, &op);
+        arena_release(&a);
         if (r->x->status == 0 && !await_cluster_change(r, &seen, ms, until_ms))
             until_ms = 0;
     }
