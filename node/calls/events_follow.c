@@ -142,7 +142,7 @@ encode_changes_once(uint64_t number, const struct registry_steps *changes, struc
 static void send_registry_changes(struct api *a, const struct registry_steps *changes)
 {
     uint64_t number = cluster_registry_change_count(replica_cluster(a->config.replica));
-    /* Both are encoded once for all followers. */
+    /* Each form of the notification is encoded once for all followers. */
     [[gnu::cleanup(bytes_release)]] struct bytes whole = BYTES_INIT, missed = BYTES_INIT;
 
     for (struct connection *c = a->followers, *next; c != NULL; c = next) {
