@@ -48,7 +48,7 @@ static const char *translate_ocf_agent_type(struct import *im, struct service *s
         return given_why_agent_unsupported(type);
     if (word_in(r->type, "drbd"))
         report_todo(im, "before you stop Pacemaker, give DRBD `fencing resource-and-stonith` and "
-                        "Holdfast's fence-peer handler, or a stale disk can be promoted "
+                        "Holdfast's fence-peer handler, or it cannot fail over "
                         "(docs/how-to/nfs-on-drbd.md)");
     table_set(im, &s->table, "type", type);
     return NULL;

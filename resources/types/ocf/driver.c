@@ -486,7 +486,8 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
 
 static enum driver_outcome ocf_run_clone_action(struct driver *d, enum copy_action action)
 {
-    if (load_agent(d, false) != DRIVER_DONE)
+    if (load_agent(d, false) != DRIVER_DONE ||
+        (action == COPY_PROMOTE && drbd_check_promotion(&resource) != DRIVER_DONE))
         return DRIVER_FAILED;
     enum driver_outcome outcome = ocf_clone_run_action(&resource, action);
 

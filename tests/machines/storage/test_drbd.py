@@ -9,7 +9,7 @@ from rounds import in_lab
 from storage_guest import CLUSTER, PATH_1
 
 CIB = pathlib.Path(__file__).with_name("drbd_nfs.xml")
-WARNING = "can lose acknowledged writes"
+WARNING = "no copy is promoted without its peer"
 
 
 def set_up(lab, origin):

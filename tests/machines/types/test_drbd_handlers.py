@@ -84,9 +84,16 @@ def test_a_fenced_peer_is_promoted_only_after_its_resync():
         install([n1, n2])
         assert handler(n1, "fence") == 1, "no copy runs"
         start([n1, n2])
-        wait_for(lambda: "can lose acknowledged writes" in status(n1), "the handler is missed")
+        wait_for(lambda: "without its peer" in status(n1), "the handler is missed")
+        set_peer(n2, "Connecting", "DUnknown")
+        moved = n1.machine.try_run(*"holdfast group move nfs --to n2 --wait".split())
+        assert "may lack acknowledged writes" in moved.stdout + moved.stderr
+        assert n2.sh("cat /tmp/role || true") != "8"
+        set_peer(n2, "Connected", "UpToDate")
+        wait_for(lambda: n1.succeeds("holdfast group move nfs --to n1 --wait && grep 8 /tmp/role"),
+                 "n1 is the primary again")
         n1.sh(f"echo {HANDLERS}/drbd-fence-peer >/shared/handler")
-        wait_for(lambda: "can lose acknowledged writes" not in status(n1), "the warning is gone")
+        wait_for(lambda: "without its peer" not in status(n1), "the warning is gone")
 
         set_peer(n1, "Connecting", "DUnknown")  # n2 has not noticed yet.
         assert handler(n1, "fence") == 4

@@ -23,6 +23,7 @@
 
 #define STATE "drbdsetup events2 --now \"$DRBD_RESOURCE\" | "
 #define IS_DRBD_9 STATE "grep ' conn-name:' | grep -qv ' conn-name:peer '"
+#define HAS_LOST_PEER STATE "grep '^exists connection ' | grep -qv ' connection:Connected'"
 #define HAS_FAILED_PEER_DISK \
     STATE "grep -E ' peer-disk:(Diskless|Failed)' | grep -qv ' peer-client:yes'"
 
@@ -139,8 +140,8 @@ static enum driver_outcome resume_suspended_writes(const struct instance *in)
                        shell_word(get_agent_parameter(in, "drbd_resource")).text);
 }
 
-/* Get a warning about DRBD's own settings; NULL if they are right, or cannot be read. */
-static const char *find_unsafe_drbd_setting(const struct instance *in)
+/* Get what DRBD's own settings lack; NULL if they are right, or cannot be read. */
+static const char *find_missing_drbd_setting(const struct instance *in)
 {
     /* DRBD 9 has a fencing policy per connection; a diskless tiebreaker needs none. */
     static const char script[] =
@@ -155,17 +156,29 @@ static const char *find_unsafe_drbd_setting(const struct instance *in)
                                         "`fencing resource-and-stonith`", "`protocol C`"};
     unsigned lack = (unsigned)(run_script(in, script) - 100);
 
-    if (lack >= COUNT(lacks))
-        return NULL;
-    return arena_printf(&in->d->call,
-                        "a failover can lose acknowledged writes: configure the DRBD resource %s "
-                        "with %s (docs/how-to/nfs-on-drbd.md)",
-                        get_agent_parameter(in, "drbd_resource"), lacks[lack]);
+    return lack < COUNT(lacks) ? lacks[lack] : NULL;
 }
 
 bool drbd_fences_itself(const struct instance *in)
 {
-    return is_drbd_clone_instance(in) && find_unsafe_drbd_setting(in) == NULL;
+    return is_drbd_clone_instance(in) && find_missing_drbd_setting(in) == NULL;
+}
+
+enum driver_outcome drbd_check_promotion(const struct instance *in)
+{
+    if (!is_drbd_clone_instance(in) || in->d->disk.fencing == DISK_FENCING_NONE ||
+        in->d->copy.keeps_role || run_script(in, HAS_LOST_PEER) != 0)
+        return DRIVER_DONE;
+    const char *missing = find_missing_drbd_setting(in);
+
+    if (missing == nullptr)
+        return DRIVER_DONE;
+    return driver_fail(
+        ERROR_RESOURCE_FAILED,
+        "this disk may lack acknowledged writes, because DRBD has lost its peer, and "
+        "does not have %s: reconnect the peer, or accept the loss with "
+        "DiskFencing=none and a restart of this copy",
+        missing);
 }
 
 /* Return whether DRBD 8.4 has a server in the kernel that drbd/clients.h cannot block. */
@@ -186,10 +199,14 @@ static bool has_unblockable_server(const struct instance *in)
 
 static const char *find_config_error(const struct instance *in)
 {
-    const char *fault = find_unsafe_drbd_setting(in);
+    const char *missing = find_missing_drbd_setting(in);
 
-    if (fault != NULL)
-        return fault;
+    if (missing != NULL)
+        return arena_printf(
+            &in->d->call, "%s: configure the DRBD resource %s with %s (docs/how-to/nfs-on-drbd.md)",
+            in->d->disk.fencing == DISK_FENCING_NONE ? "a failover can lose acknowledged writes"
+                                                     : "no copy is promoted without its peer",
+            get_agent_parameter(in, "drbd_resource"), missing);
     if (selinux_blocks_drbd_handlers())
         return "SELinux keeps DRBD from running Holdfast's handlers, so this node could not be "
                "promoted in a failover: run `" SELINUX_DRBD_REMEDY "`";

@@ -34,6 +34,9 @@ enum driver_outcome drbd_save_handler_env(const struct instance *in);
 enum driver_outcome drbd_check(const struct instance *in, bool thorough);
 /* Return whether DRBD's settings keep a deposed primary from acknowledging writes. */
 bool drbd_fences_itself(const struct instance *in);
+/* Before the agent's promote: fail if DRBD does not fence, and so cannot know without its peer
+ * whether this disk is current. DiskFencing=none accepts that. */
+enum driver_outcome drbd_check_promotion(const struct instance *in);
 /* After the agent's promote, fence stale DRBD peers; fails if that is impossible. */
 enum driver_outcome drbd_complete_promotion(const struct instance *in);
 /* Before a demote or stop: try to resume frozen writes, or fail them if the lease has expired.
