@@ -15,8 +15,8 @@ static const struct {
     [EXCUSE_UNSEEN_PAUSE] = {"unseen-pause", "internals/consistency.md",
                              "This misses pauses below 10 ms (23 ms if the monitor is delayed)."},
     [EXCUSE_UNREPORTED_GUARD] = {"unreported-guard", "guarantees.md",
-                                 "A service counts as guarded by the lease until its node has "
-                                 "reported another guard."},
+                                 "A service that was started before `update-level` has only the "
+                                 "lease until its node has reported another guard"},
     [EXCUSE_LOG_BEHIND] =
         {"log-behind", "internals/consistency.md",
          "So it loses its lease once the state has work for it, if it has a result that it cannot "

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "node/services/first_start.h"
 #include "tests/sim/excuse.h"
 
 constexpr uint32_t GUARDS_LEVEL = 8;
@@ -20,6 +21,13 @@ static const char *property(const struct handler_context *context, const char *n
 static bool uses_file_server(const struct handler_context *context)
 {
     return text_starts_with(property(context, "CommandLine"), "/nfs/");
+}
+
+/* The real function would read the mounts of the machine that runs the simulation. */
+typeof(first_start_may_need_guard) __wrap_first_start_may_need_guard;
+bool __wrap_first_start_may_need_guard(const struct resource *r)
+{
+    return text_starts_with(resource_text_property(r, "CommandLine"), "/nfs/");
 }
 
 void file_server_report_guard(const struct handler_context *context)
@@ -47,40 +55,15 @@ void file_server_init()
     last_index_without_guards = 0;
 }
 
-/* A node reports the guard before it reports Online. */
 void file_server_follow(const struct cluster *c)
 {
     has_guards = cluster_level(c) >= GUARDS_LEVEL;
-    if (!has_guards) {
+    if (!has_guards)
         last_index_without_guards = cluster_index(c);
-        return;
-    }
-    for (unsigned i = 0; i < cluster_change_count(c); i++) {
-        const struct event *e = cluster_change(c, i);
-
-        if (e->object != OBJECT_RESOURCE || e->from != RESOURCE_ONLINE_PENDING ||
-            e->to != RESOURCE_ONLINE)
-            continue;
-        struct run *r = runs_newest();
-
-        while (r != nullptr && (r->resource != e->id || r->machine != host_of(e->node)))
-            r = r->earlier;
-        if (r != nullptr && r->reported_index == 0)
-            r->reported_index = e->index;
-    }
-}
-
-/* Return whether no start of the resource at GUARDS_LEVEL has come online, up to and with `r`. */
-static bool is_unreported(const struct run *r)
-{
-    for (const struct run *former = r; former != nullptr; former = former->earlier)
-        if (former->resource == r->resource && former->reported_index != 0 &&
-            former->operation > last_index_without_guards)
-            return false;
-    return true;
 }
 
 bool file_server_forbids_successor(const struct run *r)
 {
-    return r->needs_guard && has_guards && !excuse(EXCUSE_UNREPORTED_GUARD, is_unreported(r));
+    return r->needs_guard && has_guards &&
+           !excuse(EXCUSE_UNREPORTED_GUARD, r->operation <= last_index_without_guards);
 }

@@ -31,15 +31,14 @@ struct run {
     char claim[16]; /* The Domain of a guest; "": it is no guest. */
     const struct machine *machine;
     bool was_online, was_promoted, has_locked;
-    bool was_doomed;         /* In a trial: it has stopped working after its start. */
-    uint64_t hung_ns;        /* In a trial: when its start began to hang; 0: it has not. */
-    bool has_quit;           /* It has shut itself down, which is no failure. */
-    bool ends_by_demote;     /* It has quit because its demotion stops the service. */
-    bool has_lost_memory;    /* It has booted although it was to resume. */
-    uint32_t instruction;    /* Of its last stop. */
-    uint64_t lost_index;     /* Index at which its node was declared down while it ran; else 0. */
-    bool needs_guard;        /* See file_server.h. */
-    uint64_t reported_index; /* Index at which the cluster learned that it is online; else 0. */
+    bool was_doomed;      /* In a trial: it has stopped working after its start. */
+    uint64_t hung_ns;     /* In a trial: when its start began to hang; 0: it has not. */
+    bool has_quit;        /* It has shut itself down, which is no failure. */
+    bool ends_by_demote;  /* It has quit because its demotion stops the service. */
+    bool has_lost_memory; /* It has booted although it was to resume. */
+    uint32_t instruction; /* Of its last stop. */
+    uint64_t lost_index;  /* Index at which its node was declared down while it ran; else 0. */
+    bool needs_guard;     /* See file_server.h. */
     enum run_end end;
     /* The model of StatePath: what the run leaves for the next one. */
     enum { MEMORY_NONE, MEMORY_PROMISED, MEMORY_SAVED, MEMORY_MIGRATED } memory;

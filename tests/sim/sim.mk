@@ -15,7 +15,8 @@ SIM_WRAPPED := relay_serve_propose leader_handle_renewal_request handle_peer_log
     cluster_apply cluster_write cluster_take_over view_load sealed_apply applier_apply applier_settle \
     batch_applied dlsym build_own_incarnation_info \
     guard_open guard_close guard_keep_files guard_start_term_writer \
-    transport_open transport_send lease_set data_dir_condemn memory_for_guests
+    transport_open transport_send lease_set data_dir_condemn memory_for_guests \
+    first_start_may_need_guard
 $(call test_program,sim/sim,sim/*.c,$(SIM_PRODUCT),raft z tls expat)
 $(BUILD)/tests/sim/sim: private LINK_FLAGS = $(SIM_WRAPPED:%=-Wl,--wrap=%)
 

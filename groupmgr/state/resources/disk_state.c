@@ -52,11 +52,16 @@ static bool properties_change_device(const struct resource *r, const struct prop
 
 void disk_on_settings_change(struct resource_record *r, const struct property_list *list)
 {
+    struct disk_state *d = &r->resource.disk;
+
+    /* With other settings, a service may need more than the lease, as if it had never run. */
+    if (!resource_has_disk(&r->resource) && d->guard == DISK_GUARD_UNNEEDED && list->count > 0)
+        d->guard = d->presumed = DISK_GUARD_UNKNOWN;
     if (!properties_change_device(&r->resource, list))
         return;
-    r->resource.disk.tested_ms = r->resource.disk.locked_ms = 0;
+    d->tested_ms = d->locked_ms = 0;
     if (!resource_uses_disk(&r->resource))
-        r->resource.disk.flags &= ~(uint32_t)DISK_TEST_FAILED;
+        d->flags &= ~(uint32_t)DISK_TEST_FAILED;
 }
 
 void disks_reset_tests_for_node(struct cluster *c, const struct node *n)
@@ -198,9 +203,13 @@ void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, co
     bool has_disk = resource_has_disk(&r->resource);
 
     if (!resource_runs(r) || guard >= DISK_GUARD_COUNT ||
-        (has_disk ? d->fencing == DISK_FENCING_NONE
-                  : guard == DISK_GUARD_UNKNOWN || guard == DISK_GUARD_RESERVATION))
+        (has_disk ? d->fencing == DISK_FENCING_NONE : guard == DISK_GUARD_RESERVATION))
         return;
+    digest_touch(c, &r->tracked);
+    if (!has_disk && guard == DISK_GUARD_UNKNOWN) {
+        d->presumed = DISK_GUARD_WAIT;
+        return;
+    }
     /* Only the user, not a node's report, can turn disk protection off. */
     d->guard = guard == DISK_GUARD_NONE ? DISK_GUARD_WAIT : guard;
     d->flags = (d->flags & DISK_TEST_FAILED) | code >> REPORT_GUARD_BITS;
@@ -210,7 +219,6 @@ void disk_report(struct cluster *c, struct resource_record *r, uint32_t code, co
         r->resource.budget_ms = has_disk ? d->watchdog_ms : watchdog_budget_ms(&r->resource);
     if (guard == DISK_GUARD_RESERVATION)
         disk_set_reserved(c, r);
-    digest_touch(c, &r->tracked);
 }
 
 /* -------------------------------------------------------------- snapshots */

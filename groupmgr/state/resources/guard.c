@@ -49,11 +49,6 @@ static bool is_harmless_if_left(const struct resource *r)
             resource_has_provider_that(r, guards_its_storage));
 }
 
-bool service_starts_by_command(const struct resource *r)
-{
-    return strcmp(r->type, "Generic Script") == 0 || strncmp(r->type, "ocf:", 4) == 0;
-}
-
 enum disk_fencing service_fencing_setting(const struct resource *r)
 {
     enum disk_fencing fencing = DISK_FENCING_AUTO;
@@ -97,10 +92,8 @@ enum disk_guard service_guard(const struct resource *r)
         return DISK_GUARD_UNNEEDED;
     if (fencing == DISK_FENCING_WAIT)
         return DISK_GUARD_WAIT;
-    /* A first start may have handed its work over before its node could report that. */
-    if (guard == DISK_GUARD_UNKNOWN && source->state == RESOURCE_ONLINE_PENDING &&
-        service_starts_by_command(source))
-        guard = DISK_GUARD_WAIT;
+    if (guard == DISK_GUARD_UNKNOWN && source->state == RESOURCE_ONLINE_PENDING)
+        guard = source->disk.presumed;
     if (guard == DISK_GUARD_UNKNOWN || guard == DISK_GUARD_UNNEEDED)
         return DISK_GUARD_UNNEEDED;
     if (guard != DISK_GUARD_WATCHDOG && is_harmless_if_left(source))

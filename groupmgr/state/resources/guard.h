@@ -5,6 +5,9 @@
  * only a command can end it (resources/driver/service_use.h). That report outlasts the run, so the
  * next start has the guard `wait` until its own node has reported.
  *
+ * A first start has no such report. If it may need a guard, its node reports DISK_GUARD_UNKNOWN,
+ * and begins the start only once that is applied. The start then has the guard `wait`.
+ *
  * The user's settings overrule the report: DiskFencing, then SelfFencing. FencingRequired makes all
  * groups of a node wait, whatever their guards: group_awaits_fencing(). */
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_GUARD_H
@@ -29,8 +32,6 @@ enum disk_fencing service_fencing_setting(const struct resource *r);
 /* Get DiskFencing for the order that starts the service `r`: WAIT where a watchdog would not help.
  */
 enum disk_fencing service_fencing_for_start(const struct resource *r);
-/* Return whether `r` is a script or an agent, whose start may hand its work to anything. */
-bool service_starts_by_command(const struct resource *r);
 
 /* Return whether `r` depends on a resource that `matches`, directly or not. */
 bool resource_has_provider_that(const struct resource *r, bool (*matches)(const struct resource *));

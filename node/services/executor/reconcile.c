@@ -17,6 +17,7 @@
 #include "groupmgr/state/resources/promotion.h"
 #include "node/services/executor/executor_private.h"
 #include "node/services/executor/stop_timeouts.h"
+#include "node/services/first_start.h"
 #include "node/services/readiness.h"
 #include "node/services/type_names.h"
 
@@ -158,6 +159,16 @@ static bool start_passes_check(struct executor *x, struct local *l, const struct
     return !l->check.is_running && l->check.refusal == nullptr;
 }
 
+/* Report that the first start of `r` may need a guard (guard.h). Returns whether it may begin. */
+static bool start_is_guarded(struct executor *x, struct local *l, const struct resource *r)
+{
+    if (r->disk.guard != DISK_GUARD_UNKNOWN || r->disk.presumed != DISK_GUARD_UNKNOWN ||
+        cluster_level(executor_state(x)) < SERVICE_GUARDS_LEVEL || !first_start_may_need_guard(r))
+        return true;
+    local_report(x, l, REPORT_DISK_GUARD, DISK_GUARD_UNKNOWN, nullptr, r->operation);
+    return false;
+}
+
 static void request_or_defer_start(struct executor *x, struct local *l, const struct resource *r)
 {
     if (resource_is_being_probed(r)) { /* A probe starts nothing, so it needs no provider. */
@@ -177,7 +188,7 @@ static void request_or_defer_start(struct executor *x, struct local *l, const st
                              ailing != NULL || (depends_on_stopping_provider(x, r) &&
                                                 !promotion_target_stop_hangs(x, r)));
     if (l->held || resource_awaits_clone_step(r) || executor_promotion_target_is_stopping(x, r) ||
-        !start_passes_check(x, l, r))
+        !start_passes_check(x, l, r) || !start_is_guarded(x, l, r))
         l->idle = !local_may_run(l);
     else
         executor_order_online(x, l, r);
@@ -241,7 +252,7 @@ static bool service_guard_is_news(struct executor *x, const struct local *l,
 {
     return cluster_level(executor_state(x)) >= SERVICE_GUARDS_LEVEL &&
            (l->guard != DISK_GUARD_UNNEEDED || r->disk.guard != DISK_GUARD_UNKNOWN ||
-            service_starts_by_command(r));
+            r->disk.presumed != DISK_GUARD_UNKNOWN);
 }
 
 /* Report disk protection before any outcome: even a failed start may have reserved the disk. */

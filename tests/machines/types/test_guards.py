@@ -83,6 +83,9 @@ def test_only_a_service_that_uses_a_file_server_waits() -> None:
             node.write("/etc/systemd/system/appender.service",
                        "[Service]\nExecStart=/bin/sh /opt/appender\n")
             node.write("/etc/systemd/system/idle.service", "[Service]\nExecStart=sleep 1000\n")
+            node.write("/etc/systemd/system/slow.service", """[Service]
+                ExecStartPre=sh -c 'date >/srv/files/begun; sleep 1000'
+                ExecStart=sleep 1000""")
             node.sh("ln -s /srv/files/cold /opt/link; useradd -M -d /srv/files/ann ann")
             for name, setting in (("requiring", "[Unit]\nRequiresMountsFor=/srv/files"),
                                   ("bound", "BindPaths=/srv/files:/mnt")):
@@ -109,11 +112,15 @@ def test_only_a_service_that_uses_a_file_server_waits() -> None:
         wait_for(lambda: "named-app, opened-app, unit-app" in waiting_resources(n3),
                  "the status foretells the wait")
         assert "file system /srv/files, which /opt/appender names" in waiting_resources(n3)
+        n1.sh("""holdfast group create slow
+            holdfast resource create slow/slow-app --type systemd:slow
+            holdfast group online slow --node n1""")
+        wait_for(lambda: n1.succeeds("test -e /srv/files/begun"), "a first start is under way")
 
         n1.machine.cut_power()
         for group in "risked", "plain", "idle", "bystander", "address", "quadlet":
             wait_for(lambda: is_online_on(n3, group, "n2"), f"{group} fails over", PATIENCE_S)
-        assert [group for group in WRITERS if not waits_for_fencing(n3, group)] == []
+        assert [group for group in (*WRITERS, "slow") if not waits_for_fencing(n3, group)] == []
         n3.holdfast("fence", "confirm", "n1")
         for group in WRITERS:
             wait_for(lambda: is_online_on(n3, group, "n2"), f"{group} follows", PATIENCE_S)
