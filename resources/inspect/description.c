@@ -22,10 +22,10 @@ struct field {
      offsetof(struct object, member)}
 
 static const struct field account_fields[] = {
-    FIELD(described_account, user),          FIELD(described_account, is_privileged),
-    FIELD(described_account, exists),        FIELD(described_account, uid),
-    FIELD(described_account, member_of),     FIELD(described_account, given_groups),
-    FIELD(described_account, owned_storage), FIELD(described_account, login),
+    FIELD(described_account, user),      FIELD(described_account, is_privileged),
+    FIELD(described_account, exists),    FIELD(described_account, uid),
+    FIELD(described_account, member_of), FIELD(described_account, given_groups),
+    FIELD(described_account, unused),    FIELD(described_account, login),
 };
 static const struct field path_fields[] = {
     FIELD(described_path, path),
@@ -59,6 +59,10 @@ static const struct field host_fields[] = {
     FIELD(described_host, name),
     FIELD(described_host, addresses),
 };
+static const struct field owner_fields[] = {
+    FIELD(described_owner, name),      FIELD(described_owner, is_group), FIELD(described_owner, id),
+    FIELD(described_owner, is_needed), FIELD(described_owner, storage),
+};
 
 struct table {
     const char *key;
@@ -72,6 +76,7 @@ static const struct table accounts = TABLE("accounts", account_fields, described
 static const struct table paths = TABLE("paths", path_fields, described_path);
 static const struct table ports = TABLE("ports", port_fields, described_port);
 static const struct table hosts = TABLE("hosts", host_fields, described_host);
+static const struct table file_owners = TABLE("file_owners", owner_fields, described_owner);
 
 struct path_facts path_facts_unknown(void)
 {
@@ -84,12 +89,23 @@ struct path_facts path_facts_unknown(void)
                                .entries = ""};
 }
 
-bool slash_list_has(const char *list, const char *name, size_t len)
+bool slash_list_has(const char *list, const char *name)
 {
     for (const char *end; (end = strchr(list, '/')) != NULL; list = end + 1)
-        if ((size_t)(end - list) == len && memcmp(list, name, len) == 0)
+        if ((size_t)(end - list) == strlen(name) && memcmp(list, name, strlen(name)) == 0)
             return true;
     return false;
+}
+
+bool slash_list_next(const char **list, struct arena *a, const char **ret)
+{
+    const char *end = strchr(*list, '/');
+
+    if (end == nullptr)
+        return false;
+    *ret = arena_strndup(a, *list, (size_t)(end - *list));
+    *list = end + 1;
+    return true;
 }
 
 static const char *text_at(const char *object, const struct field *f)
@@ -149,6 +165,7 @@ void description_encode(const struct description *d, struct bytes *out)
     encode_table(&m.sink, &paths, d->paths, d->path_count);
     encode_table(&m.sink, &ports, d->ports, d->port_count);
     encode_table(&m.sink, &hosts, d->hosts, d->host_count);
+    encode_table(&m.sink, &file_owners, d->file_owners, d->file_owner_count);
     sink_end(&m.sink);
 }
 
@@ -209,7 +226,9 @@ bool description_decode(const void *data, size_t len, struct arena *a, struct de
     d.paths = decode_table(map, &paths, a, &d.path_count);
     d.ports = decode_table(map, &ports, a, &d.port_count);
     d.hosts = decode_table(map, &hosts, a, &d.host_count);
-    if (d.accounts == NULL || d.paths == NULL || d.ports == NULL || d.hosts == NULL)
+    d.file_owners = decode_table(map, &file_owners, a, &d.file_owner_count);
+    if (d.accounts == NULL || d.paths == NULL || d.ports == NULL || d.hosts == NULL ||
+        d.file_owners == NULL)
         return false;
     for (const struct described_path *p = d.paths; p < d.paths + d.path_count; p++)
         if (p->path[0] != '/' || strlen(p->path) >= PATH_MAX || p->account >= d.account_count)

@@ -91,10 +91,20 @@ struct described_account {
     uint32_t is_privileged; /* File permissions do not bind it. */
     uint32_t exists;
     uint32_t uid;
-    uint64_t login;            /* A hash of its home directory and shell. */
-    const char *member_of;     /* The groups that the node's group database gives the user. */
-    const char *given_groups;  /* The existing groups that the service gets in other ways. */
-    const char *owned_storage; /* A mount point of the group at which it owns files, or "". */
+    uint64_t login;           /* A hash of its home directory and shell. */
+    const char *member_of;    /* The groups that the node's group database gives the user. */
+    const char *given_groups; /* The existing groups that the service gets in other ways. */
+    const char *unused;       /* Empty. It keeps its place in the encoding. */
+};
+
+/* A user or group that owns files on the group's storage. */
+struct described_owner {
+    const char *name;
+    uint32_t is_group;
+    uint32_t id;         /* The number that the node gives the name; 0: it lacks the name. */
+    uint32_t is_needed;  /* The service's own access to files depends on that number. */
+    const char *storage; /* The mount point. */
+    const char *rival;   /* Not encoded. A standby's name for the owner's number; NULL: none. */
 };
 
 enum listen_state : uint32_t { LISTEN_POSSIBLE, LISTEN_PORT_TAKEN, LISTEN_NO_ADDRESS };
@@ -120,14 +130,16 @@ struct description {
     struct described_path *paths; /* Sorted by path. */
     struct described_port *ports;
     struct described_host *hosts;
-    uint32_t account_count, path_count, port_count, host_count;
+    struct described_owner *file_owners;
+    uint32_t account_count, path_count, port_count, host_count, file_owner_count;
 };
 
 /* Get facts about which nothing is known. */
 struct path_facts path_facts_unknown(void);
-/* Return whether `list`, which has each name before a slash, has the first `len` bytes of `name`.
- */
-bool slash_list_has(const char *list, const char *name, size_t len);
+/* Such a `list` has each name before a slash. */
+bool slash_list_has(const char *list, const char *name);
+/* Copy the first name of `*list` into the arena, and advance. Returns false at the end. */
+bool slash_list_next(const char **list, struct arena *a, const char **ret);
 
 /* Append the encoded description to `out`. Equal descriptions give equal bytes. */
 void description_encode(const struct description *d, struct bytes *out);

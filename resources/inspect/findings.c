@@ -9,8 +9,8 @@
 
 enum { TEXT_BYTES_MAX = 400 };
 
-void findings_note(struct findings *all, enum finding_kind kind, const char *path,
-                   const char *format, ...)
+struct finding *findings_note(struct findings *all, enum finding_kind kind, const char *path,
+                              const char *format, ...)
 {
     struct finding **link = &all->first;
     char text[TEXT_BYTES_MAX + 1];
@@ -22,10 +22,14 @@ void findings_note(struct findings *all, enum finding_kind kind, const char *pat
     foreign_text_sanitize(text, sizeof text);
     for (; *link != NULL; link = &(*link)->next)
         if ((*link)->kind == kind && strcmp((*link)->text, text) == 0)
-            return;
+            return *link;
     *link = arena_alloc(all->a, sizeof **link);
-    **link = (struct finding){
-        .kind = kind, .path = path, .text = arena_strdup(all->a, text), .topic = all->topic};
+    **link = (struct finding){.kind = kind,
+                              .path = path,
+                              .text = arena_strdup(all->a, text),
+                              .remedy = "",
+                              .topic = all->topic};
+    return *link;
 }
 
 /* A path that is changed for printing would name another file in a command that accepts it. */
@@ -47,10 +51,14 @@ static void write_kind(const struct findings *all, enum finding_kind kind, struc
             continue;
         bool is_cut = ++written == FINDINGS_OF_KIND_MAX && count > written;
 
-        sink_map(out, 4);
+        sink_map(out, 5);
         sink_kv_str(out, "topic", f->topic != NULL ? f->topic : "files");
         sink_kv_str(out, "kind", names[kind]);
         sink_kv_str(out, "path", is_printable(f->path, all->a) ? f->path : "");
+        sink_kv_str(out, "remedy",
+                    is_printable(f->remedy, all->a) && strlen(f->remedy) <= TEXT_BYTES_MAX
+                        ? f->remedy
+                        : "");
         sink_kv_str(out, "text",
                     is_cut ? arena_printf(all->a, "%s (and %u more)", f->text, count - written)
                            : f->text);

@@ -10,6 +10,7 @@ struct finding {
     enum finding_kind kind;
     const char *path; /* The path that an operator would accept; "" if there is none. */
     const char *text;
+    const char *remedy; /* As in survey.h. */
     const char *topic;
     struct finding *next;
 };
@@ -21,9 +22,12 @@ struct findings {
     struct finding *first; /* In the order of their addition. */
 };
 
-/* Add a finding, unless the list has its text already. `path` must live as long as the arena. */
-void findings_note(struct findings *all, enum finding_kind kind, const char *path,
-                   const char *format, ...) __attribute__((format(printf, 4, 5)));
+/* Add a finding without a remedy, unless the list has its text already, and return it. `path` must
+ * live as long as the arena. */
+[[gnu::format(printf, 4, 5)]] struct finding *findings_note(struct findings *all,
+                                                            enum finding_kind kind,
+                                                            const char *path, const char *format,
+                                                            ...);
 /* Write the array of survey.h. */
 void findings_write_answer(const struct findings *all, struct sink *out);
 

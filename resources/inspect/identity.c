@@ -61,6 +61,23 @@ static bool is_dynamic(unsigned id)
     return id >= DYNAMIC_ID_FIRST && id <= DYNAMIC_ID_LAST;
 }
 
+const char *identity_lasting_name(bool is_group, unsigned id)
+{
+    const char *name = remembered_name(is_group, id);
+
+    return id == 0 || is_dynamic(id) || is_number(name) ? nullptr : name;
+}
+
+void identity_find_file_owner(struct described_owner *o)
+{
+    const struct passwd *user = o->is_group ? nullptr : getpwnam(o->name);
+    const struct group *group = o->is_group ? getgrnam(o->name) : nullptr;
+    uint32_t id = user != nullptr ? user->pw_uid : group != nullptr ? group->gr_gid : 0;
+
+    o->rival = id != o->id ? identity_lasting_name(o->is_group, o->id) : nullptr;
+    o->id = id;
+}
+
 static bool find_group(const char *name, gid_t *ret)
 {
     const struct group *group = is_number(name) ? NULL : getgrnam(name);
@@ -113,14 +130,14 @@ struct identity identity_describe(const struct record_account *recorded, struct 
                                       .login = login,
                                       .member_of = "",
                                       .given_groups = "",
-                                      .owned_storage = ""};
+                                      .unused = ""};
     for (unsigned i = 0; i < recorded->group_count; i++) {
         const char *name = recorded->groups[i];
         const char **list =
-            slash_list_has(memberships, name, strlen(name)) ? &ret->member_of : &ret->given_groups;
+            slash_list_has(memberships, name) ? &ret->member_of : &ret->given_groups;
 
         if (find_group(name, &groups[who.group_count]) && !is_dynamic(groups[who.group_count++]) &&
-            !slash_list_has(*list, name, strlen(name)))
+            !slash_list_has(*list, name))
             *list = arena_printf(a, "%s%s/", *list, name);
     }
     return who;
@@ -143,11 +160,8 @@ struct identity identity_find(const struct described_account *owners, struct are
     ret->given_groups = "";
     if (user != NULL && !who.is_privileged)
         ret->member_of = list_memberships(user, groups, &who.group_count, a);
-    for (const char *name = owners->given_groups, *end;
-         (end = strchr(name, '/')) != NULL && who.group_count < (size_t)2 * GROUPS_MAX;
-         name = end + 1) {
-        const char *group = arena_strndup(a, name, (size_t)(end - name));
-
+    for (const char *list = owners->given_groups, *group;
+         who.group_count < (size_t)2 * GROUPS_MAX && slash_list_next(&list, a, &group);) {
         if (!find_group(group, &groups[who.group_count]))
             continue;
         who.group_count++;

@@ -294,6 +294,9 @@ struct description inspect_standby(struct inspector *in, const struct descriptio
     d.paths = copy_array(d.paths, d.path_count, sizeof *d.paths, in->a);
     d.ports = copy_array(d.ports, d.port_count, sizeof *d.ports, in->a);
     d.hosts = copy_array(d.hosts, d.host_count, sizeof *d.hosts, in->a);
+    d.file_owners = copy_array(d.file_owners, d.file_owner_count, sizeof *d.file_owners, in->a);
+    for (uint32_t i = 0; i < d.file_owner_count; i++)
+        identity_find_file_owner(&d.file_owners[i]);
     for (uint32_t i = 0; i < d.account_count; i++)
         identities[i] = identity_find(&owners->accounts[i], in->a, &d.accounts[i]);
     for (uint32_t i = 0; i < d.path_count; i++)

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "resources/inspect/places.h"
 
-enum { TEXTS_MAX = 200, TEXT_BYTES_MAX = 256 << 10, STORAGE_FILES_MAX = 32 };
+enum { TEXTS_MAX = 200, TEXT_BYTES_MAX = 256 << 10 };
 /* The timestamps of files lag behind the clock by a tick. */
 enum { TIMESTAMP_LAG_MS = 10 };
 
@@ -129,44 +129,6 @@ const struct found_path *service_view_resolve(const struct service_view *v, cons
 
 /* ------------------------------------------------------------------ building */
 
-static void note_storage_owner(struct service_view *v, const struct found_path *f,
-                               const char *mount_point)
-{
-    for (unsigned i = 0; i < v->account_count; i++)
-        if (f->kind != PATH_UNKNOWN && f->uid != 0 && f->uid == v->identities[i].uid)
-            v->accounts[i].owned_storage = mount_point;
-}
-
-/* A standby cannot see the group's storage, so the owner notes whose UID matters there. */
-static void find_storage_owners(struct service_view *v)
-{
-    struct path_lookup *l = v->in->lookup;
-    bool has_user = false;
-
-    for (unsigned i = 0; i < v->account_count; i++)
-        has_user |= v->identities[i].uid != 0;
-    path_lookup_set_storage(l, NULL);
-    VALUE_EACH (mount, value_get(v->request, "mounts")) {
-        if (!has_user || mount->type != VALUE_STR || mount->str[0] != '/')
-            continue;
-        const struct found_path *top = path_lookup(l, mount->str);
-        unsigned count = 0;
-
-        note_storage_owner(v, top, mount->str);
-        for (const struct directory_entry *e = found_path_list(top, STORAGE_FILES_MAX, v->in->a);
-             e != NULL && e->name != NULL; e++)
-            note_storage_owner(v, path_lookup(l, found_path_child(top, e->name, v->in->a)),
-                               mount->str);
-        for (unsigned i = 0; i < v->record->path_count && count < STORAGE_FILES_MAX; i++) {
-            if (top->kind != PATH_DIRECTORY || !path_is_within(v->record->paths[i].path, top->path))
-                continue;
-            note_storage_owner(v, path_lookup(l, v->record->paths[i].path), mount->str);
-            count++;
-        }
-    }
-    path_lookup_set_storage(l, value_get_array(v->request, "mounts"));
-}
-
 static void describe_accounts(struct service_view *v)
 {
     v->account_count = v->record->account_count;
@@ -174,7 +136,7 @@ static void describe_accounts(struct service_view *v)
     v->identities = arena_alloc(v->in->a, (v->account_count + 1) * sizeof *v->identities);
     for (unsigned i = 0; i < v->account_count; i++)
         v->identities[i] = identity_describe(&v->record->accounts[i], v->in->a, &v->accounts[i]);
-    find_storage_owners(v);
+    path_lookup_set_storage(v->in->lookup, value_get_array(v->request, "mounts"));
 }
 
 static void add_used(struct service_view *v, const char *path, unsigned use, unsigned account)

@@ -86,6 +86,13 @@ static bool is_new(const struct builder *b, const struct found_path *f)
     return f->born_ms >= b->v->started_ms && !place_is_standard_directory(f->path);
 }
 
+/* /run is empty after a boot, so a program has made all that is in it. Most often that was the
+ * service, in this run or an earlier one. Nothing there causes a warning by its absence. */
+static bool is_in_run(const struct found_path *f)
+{
+    return path_is_within(f->path, "/run");
+}
+
 static bool has_use(const struct builder *b, const struct found_path *f, unsigned use)
 {
     const struct used_path *u = f != NULL ? service_view_find(b->v, f->path) : NULL;
@@ -142,8 +149,8 @@ static enum origin find_origin(const struct builder *b, const struct found_path 
         return FROM_SERVICE;
     enum naming naming = find_naming(b, f, false);
 
-    if (is_disposable && path_is_within(f->path, "/run"))
-        return naming > NAMED_BY_PROGRAM ? FROM_EITHER : FROM_SERVICE;
+    if (is_in_run(f))
+        return naming > NAMED_BY_PROGRAM && !is_in_working_area(b, f) ? FROM_EITHER : FROM_SERVICE;
     if (naming == NAMED_BY_COMMAND && !looks_like_data(f->path))
         return FROM_OPERATOR;
     if ((is_disposable || is_state) && is_owned && !looks_like_data(f->path) &&
@@ -175,15 +182,17 @@ static uint32_t judge_creation(const struct builder *b, const struct found_path 
         return USE_PREPARED;
     if (script_creates(b, f))
         return USE_PREPARED | USE_BY_SCRIPT;
+    if (is_in_run(f))
+        return is_new(b, f) || b->has_root || service_view_allows(b->v, account, f->parent, W_OK)
+                   ? USE_PREPARED
+                   : USE_UNSURE;
     if (is_new(b, f))
-        return path_is_within(f->path, "/run") ? USE_PREPARED : USE_CREATED | USE_UNSURE;
+        return USE_CREATED | USE_UNSURE;
     if (f->parent != NULL && service_view_user_owns(b->v, f->parent))
         return USE_CREATED;
     if (!is_named && !place_is_log(f->path) && (place_is_disposable(f->path) || root_may_create))
         return USE_CREATED;
-    /* Few services create the directory of a log or pid file that their settings name. */
-    if (is_named &&
-        (place_is_log(f->path) || (path_is_within(f->path, "/run") && !root_may_create)))
+    if (is_named && place_is_log(f->path)) /* Few services create the directory of such a log. */
         return USE_NAMED;
     return root_may_create && !b->v->identities[account].is_privileged ? USE_UNSURE : 0;
 }
@@ -232,7 +241,7 @@ static void add_state_subdirectories(struct builder *b, const struct found_path 
 static void add_output_file(struct builder *b, const struct found_path *f, unsigned account)
 {
     if (f->kind == PATH_FILE && !b->v->identities[account].is_privileged &&
-        !(path_is_within(f->path, "/run") && service_view_is_managed(b->v, f->path)) &&
+        !(is_in_run(f) && service_view_is_managed(b->v, f->path)) &&
         b->output_files++ < OUTPUT_FILES_MAX)
         add(b,
             (struct described_path){.path = f->path, .role = ROLE_OUTPUT_FILE, .account = account},
@@ -242,20 +251,28 @@ static void add_output_file(struct builder *b, const struct found_path *f, unsig
 /* ------------------------------------------------------------------ links */
 
 /* Links such as /lib and /var/run are part of the system's layout. */
+static bool is_systems_link(const struct found_path *link, const struct found_path *target)
+{
+    return (link->parent->parent == NULL && place_is_packaged(target->path)) ||
+           place_is_standard_directory(target->path) || place_is_runtime_interface(target->path) ||
+           path_is_within(link->path, "/etc/alternatives") || place_is_machine_specific(link->path);
+}
+
+static bool is_services_link(const struct builder *b, const struct found_path *link)
+{
+    return place_is_disposable(link->path) || service_view_is_managed(b->v, link->path) ||
+           ((place_is_state(link->path) || place_is_log(link->path)) &&
+            (is_new(b, link) || service_view_user_owns(b->v, link)));
+}
+
 static void add_links(struct builder *b, const struct link_trail *trail, uint32_t use,
                       unsigned account)
 {
     for (unsigned i = 0; i < trail->count; i++) {
         const struct found_path *link = trail->links[i], *target = look_up(b, link->path);
 
-        if (link->parent->parent == NULL && place_is_packaged(target->path))
-            continue;
-        if (!place_is_standard_directory(target->path) && service_view_covers(b->v, link) &&
-            !path_is_within(link->path, "/etc/alternatives") &&
-            !(is_new(b, link) && (place_is_disposable(link->path) || place_is_state(link->path) ||
-                                  place_is_log(link->path))) &&
-            !place_is_machine_specific(link->path) && !service_view_is_managed(b->v, link->path) &&
-            target->kind != PATH_MISSING && !place_is_runtime_interface(target->path))
+        if (service_view_covers(b->v, link) && target->kind != PATH_MISSING && !is_in_run(target) &&
+            !is_systems_link(link, target) && !is_services_link(b, link))
             add(b,
                 (struct described_path){
                     .path = link->path, .role = ROLE_LINK, .use = use, .account = account},
@@ -333,7 +350,7 @@ static void add_input_file(struct builder *b, const struct found_path *f, uint32
             add_output_file(b, f, account);
         return;
     } else if (origin == FROM_EITHER) {
-        use |= USE_UNSURE | (path_is_within(f->path, "/run") ? USE_PRESENCE_ONLY : 0U);
+        use |= USE_UNSURE | (is_in_run(f) ? USE_PRESENCE_ONLY : 0U);
     }
     if (is_compiled_table(b, f))
         use |= USE_PRESENCE_ONLY | USE_COMPILED;
@@ -368,10 +385,9 @@ static void add_used_file(struct builder *b, const struct used_path *u)
 
 static const char *with_suffix(const struct builder *b, const char *list, const char *name)
 {
-    const char *suffix = path_suffix(name);
-
-    return slash_list_has(list, suffix, strlen(suffix)) ? list
-                                                        : arena_printf(b->a, "%s%s/", list, suffix);
+    return slash_list_has(list, path_suffix(name))
+               ? list
+               : arena_printf(b->a, "%s%s/", list, path_suffix(name));
 }
 
 /* Get the items of `list` that `others` does not have. */
@@ -379,9 +395,9 @@ static const char *without(const struct builder *b, const char *list, const char
 {
     const char *rest = "";
 
-    for (const char *end; (end = strchr(list, '/')) != NULL; list = end + 1)
-        if (!slash_list_has(others, list, (size_t)(end - list)))
-            rest = arena_printf(b->a, "%s%.*s/", rest, (int)(end - list), list);
+    for (const char *item; slash_list_next(&list, b->a, &item);)
+        if (!slash_list_has(others, item))
+            rest = arena_printf(b->a, "%s%s/", rest, item);
     return rest;
 }
 
@@ -676,6 +692,13 @@ static void describe_ports(const struct service_view *v, struct description *d)
     }
 }
 
+static bool has_first_label(const char *name, const char *other)
+{
+    size_t len = strcspn(name, ".");
+
+    return len == strcspn(other, ".") && strncasecmp(name, other, len) == 0;
+}
+
 /* Each node has its own names for loopback. */
 static void describe_hosts(const struct service_view *v, struct description *d)
 {
@@ -693,8 +716,8 @@ static void describe_hosts(const struct service_view *v, struct description *d)
             strcmp(address, "127.0.1.1") == 0)
             continue;
         while ((name = strtok_r(NULL, " \t\r", &rest)) != NULL && d->host_count < HOSTS_MAX)
-            if (strstr(name, "localhost") == NULL && !text_starts_with(name, "ip6-") &&
-                strncmp(name, own_name, strcspn(name, ".")) != 0 &&
+            if (!has_first_label(name, own_name) && !has_first_label(name, "localhost") &&
+                !name_is_in_list(name, "localhost4 localhost6 ip6-localhost ip6-loopback") &&
                 mentions_find_word(&v->mentions, name) != NULL)
                 d->hosts[d->host_count++] =
                     (struct described_host){name, hosts_file_find(hosts, name)};

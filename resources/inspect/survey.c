@@ -15,6 +15,7 @@
 #include "resources/driver/standby_question.h"
 #include "resources/inspect/local_data.h"
 #include "resources/inspect/specification.h"
+#include "resources/inspect/storage_owners.h"
 #include "resources/os/process_setup.h"
 
 struct survey {
@@ -170,6 +171,8 @@ static void describe_resource(struct survey *s)
     const struct service_view view = service_view_build(&s->in, s->dir, s->request, &record);
     struct description d = specification_build(&view);
 
+    if (value_get(s->request, "volumes") == NULL) /* A container has accounts of its own. */
+        storage_owners_describe(&view, s->dir, &d);
     local_data_find(&view, &d, &s->accepted, &s->findings);
     encode_within_limit(&d, &encoded);
     uint64_t digest = digest_specification(&encoded);

@@ -26,13 +26,15 @@
  *   taken_ms       the wall time of the record
  *   gap            a clause that says what could not be seen or compared, or ""
  *   files, directories, ports  how many were described or compared
- *   findings       an array of {kind, topic, path, text}, the most telling of each kind first
+ *   findings       an array of {kind, topic, path, text, remedy}, the most telling of each kind
+ * first
  *
  * describe-files also stores the specification, for the time when its node is a standby.
  *
  * The topic is "files", "writes" or "ports".
  * The kind is "stays-behind" for describe-files. For compare-files it is "unfit" if a start would
- * probably fail, and otherwise "differs". A text is a clause that quotes no contents or hashes. */
+ * probably fail, and otherwise "differs". A text is a clause that quotes no contents or hashes.
+ * A remedy says what to do on the standby, or is "". */
 #ifndef HOLDFAST_RESOURCES_INSPECT_SURVEY_H
 #define HOLDFAST_RESOURCES_INSPECT_SURVEY_H
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "resources/guardian/cleanup/mount_table.h"
 #include "resources/inspect/places.h"
@@ -43,8 +44,29 @@ static bool is_accepted(const struct comparison *c, enum finding_kind kind, cons
            (kind == FINDING_DIFFERS && path_is_within_any(path, c->accepted->may_differ));
 }
 
+#define NOTE(c, kind, path, cure, ...) \
+    (void)(findings_note((c)->out, kind, path, __VA_ARGS__)->remedy = (cure))
 #define REPORT(c, kind, path, ...) \
-    (is_accepted(c, kind, path) ? (void)0 : findings_note((c)->out, kind, path, __VA_ARGS__))
+    (is_accepted(c, kind, path) ? (void)0 : NOTE(c, kind, path, __VA_ARGS__))
+/* The remedy that is a command. Its words must be quoted for a shell. */
+#define RUN(c, format, ...) arena_printf((c)->out->a, "run `" format "`" __VA_OPT__(, ) __VA_ARGS__)
+
+/* tar keeps links, modes and the names of owners. The path passes through two shells. */
+static const char *copy_from_owner(const struct comparison *c, const char *path)
+{
+    if (place_is_packaged(path))
+        return arena_printf(c->out->a, "install the same packages as on %s", c->owner);
+    return RUN(c, "ssh %s tar cP %s | tar xP", shell_word(c->owner).text,
+               shell_path(shell_path(path).text).text);
+}
+
+static const char *copy_permissions(const struct comparison *c, const struct pair *p)
+{
+    const struct shell_words path = shell_path(p->here->real);
+
+    return RUN(c, "chown %s:%s %s && chmod %o %s", shell_word(p->there->user).text,
+               shell_word(p->there->group).text, path.text, p->there->mode, path.text);
+}
 
 static enum finding_kind severity(const struct pair *p)
 {
@@ -70,38 +92,106 @@ static void settle_below(struct comparison *c, const char *directory)
 
 /* ------------------------------------------------------------------ accounts */
 
+/* Get the position of the user or group `name` among the owners of files, if this node has another
+ * number for it; otherwise -1. */
+static int find_misnumbered(const struct comparison *c, bool is_group, const char *name)
+{
+    for (uint32_t i = 0; i < c->owners->file_owner_count; i++) {
+        const struct described_owner *there = &c->owners->file_owners[i];
+
+        if (there->is_group == is_group && there->id != c->own->file_owners[i].id &&
+            strcmp(there->name, name) == 0 &&
+            !is_accepted(c, there->is_needed ? FINDING_UNFIT : FINDING_DIFFERS, there->storage))
+            return (int)i;
+    }
+    return -1;
+}
+
+/* The files that an account owns on the node's own disks must follow it to its new number. */
+static const char *format_renumbering(const struct comparison *c, int position, bool has_group)
+{
+    const struct described_owner *there = &c->owners->file_owners[position];
+    const struct shell_words name = shell_operand(there->name);
+    const char *colon = there->is_group ? ":" : "";
+    uint32_t id = c->own->file_owners[position].id;
+
+    if (id != 0)
+        return arena_printf(c->out->a, "%s %u %s && chown -hR --from=%s%u %s%u /etc /run /var",
+                            there->is_group ? "groupmod -g" : "usermod -u", there->id, name.text,
+                            colon, id, colon, there->id);
+    return arena_printf(c->out->a, "%s %u%s%s %s", there->is_group ? "groupadd -g" : "useradd -u",
+                        there->id, has_group ? " -g " : "",
+                        has_group ? shell_word(there->name).text : "", name.text);
+}
+
+/* A user and the group of the same name make one finding. */
+static void compare_file_owner(struct comparison *c, const char *name)
+{
+    int user = find_misnumbered(c, false, name), group = find_misnumbered(c, true, name);
+    const char *cure = "", *rival = nullptr;
+    bool is_needed = false;
+
+    if (user < 0 && group < 0)
+        return;
+    for (const int *i = (int[]){group, user}, *end = i + 2; i < end; i++) {
+        if (*i < 0)
+            continue;
+        cure = arena_printf(c->out->a, "%s%s%s", cure, cure[0] != '\0' ? " && " : "",
+                            format_renumbering(c, *i, cure[0] != '\0'));
+        is_needed |= c->owners->file_owners[*i].is_needed;
+        rival = c->own->file_owners[*i].rival != nullptr ? c->own->file_owners[*i].rival : rival;
+    }
+    const struct described_owner *there = &c->owners->file_owners[user >= 0 ? user : group];
+    uint32_t id = c->own->file_owners[user >= 0 ? user : group].id;
+
+    cure = RUN(c, "%s", cure);
+    NOTE(c, is_needed ? FINDING_UNFIT : FINDING_DIFFERS, "",
+         rival != nullptr ? arena_printf(c->out->a, "give %s another number, then %s", rival, cure)
+                          : cure,
+         "the %s %s %s, but its files in %s have the %s %u", user >= 0 ? "user" : "user group",
+         name, id == 0 ? "does not exist" : arena_printf(c->out->a, "has the number %u", id),
+         there->storage, user >= 0 ? "UID" : "GID", there->id);
+}
+
+static bool has_warning_as_owner(const struct comparison *c, bool is_group, const char *name)
+{
+    int position = find_misnumbered(c, is_group, name);
+
+    return position >= 0 && c->owners->file_owners[position].is_needed;
+}
+
 static void compare_groups(struct comparison *c, const struct described_account *there,
                            const struct described_account *here)
 {
-    const char *name, *end;
-
-    for (name = there->given_groups; (end = strchr(name, '/')) != NULL; name = end + 1)
-        if (!slash_list_has(here->given_groups, name, (size_t)(end - name)))
-            findings_note(c->out, FINDING_UNFIT, "", "the user group %.*s does not exist",
-                          (int)(end - name), name);
-    for (name = there->member_of; (end = strchr(name, '/')) != NULL; name = end + 1)
-        if (!slash_list_has(here->member_of, name, (size_t)(end - name)))
-            REPORT(c, FINDING_DIFFERS, "/etc/group",
-                   "the user %s is not in the group %.*s of /etc/group, unlike on %s", there->user,
-                   (int)(end - name), name, c->owner);
+    for (const char *list = there->given_groups, *name; slash_list_next(&list, c->out->a, &name);)
+        if (!slash_list_has(here->given_groups, name) && !has_warning_as_owner(c, true, name))
+            NOTE(c, FINDING_UNFIT, "", RUN(c, "groupadd -r %s", shell_operand(name).text),
+                 "the user group %s does not exist", name);
+    for (const char *list = there->member_of, *name; slash_list_next(&list, c->out->a, &name);)
+        if (!slash_list_has(here->member_of, name))
+            REPORT(
+                c, FINDING_DIFFERS, "/etc/group",
+                RUN(c, "usermod -aG %s %s", shell_word(name).text, shell_operand(there->user).text),
+                "the user %s is not in the group %s of /etc/group, unlike on %s", there->user, name,
+                c->owner);
 }
 
 static void compare_accounts(struct comparison *c)
 {
+    for (uint32_t i = 0; i < c->owners->file_owner_count; i++)
+        compare_file_owner(c, c->owners->file_owners[i].name);
     for (uint32_t i = 0; i < c->owners->account_count; i++) {
         const struct described_account *there = &c->owners->accounts[i],
                                        *here = &c->own->accounts[i];
 
         if (there->exists && !here->exists) {
-            findings_note(c->out, FINDING_UNFIT, "", "the user %s does not exist", there->user);
+            if (!has_warning_as_owner(c, false, there->user))
+                NOTE(c, FINDING_UNFIT, "", RUN(c, "useradd -r %s", shell_operand(there->user).text),
+                     "the user %s does not exist", there->user);
             continue;
         }
-        if (there->owned_storage[0] != '\0' && there->uid != here->uid)
-            REPORT(c, FINDING_UNFIT, there->owned_storage,
-                   "unlike on %s, the user %s has the UID %u, and would not own its files in %s",
-                   c->owner, there->user, here->uid, there->owned_storage);
         if (there->login != here->login)
-            REPORT(c, FINDING_DIFFERS, "/etc/passwd",
+            REPORT(c, FINDING_DIFFERS, "/etc/passwd", "correct that with `usermod`",
                    "/etc/passwd has another home directory or shell for the user %s than on %s",
                    there->user, c->owner);
         compare_groups(c, there, here);
@@ -114,7 +204,7 @@ static void judge_broken_mount(struct comparison *c, struct pair *p)
 {
     if (p->here->kind != PATH_BROKEN)
         return;
-    REPORT(c, FINDING_UNFIT, p->here->mount_point,
+    REPORT(c, FINDING_UNFIT, p->here->mount_point, "restore its server, or mount it again",
            "the file system at %s does not respond, or has an error", p->here->mount_point);
     p->is_settled = true;
 }
@@ -138,14 +228,14 @@ static void judge_missing_mount(struct comparison *c, struct pair *p)
     if (!lacks_mount(p)) {
         if ((lost & TRAIT_SHARED) == 0 || strcmp(point, p->here->mount_point) != 0)
             return;
-        REPORT(c, FINDING_UNFIT, point, "%s is a local file system, but a shared one on %s", point,
-               c->owner);
+        REPORT(c, FINDING_UNFIT, point, "mount the shared one",
+               "%s is a local file system, but a shared one on %s", point, c->owner);
     } else if ((gained & TRAIT_UNMOUNTED) != 0 || (lost & TRAIT_SHARED) != 0 ||
                (!place_is_standard_directory(point) &&
                 (is_written ? strcmp(p->there->real, point) == 0 || p->here->kind == PATH_MISSING
                             : (gained & TRAIT_EMPTY) != 0))) {
-        REPORT(c, FINDING_UNFIT, point, "no file system is mounted at %s, unlike on %s", point,
-               c->owner);
+        REPORT(c, FINDING_UNFIT, point, "mount it, or make it a `filesystem` resource of the group",
+               "no file system is mounted at %s, unlike on %s", point, c->owner);
     } else {
         return;
     }
@@ -159,13 +249,13 @@ static void judge_other_mount(struct comparison *c, struct pair *p)
 
     if (p->subject->role == ROLE_OUTPUT_DIRECTORY && lacks_mount(p) &&
         !place_is_standard_directory(point))
-        REPORT(c, FINDING_DIFFERS, p->subject->path,
+        REPORT(c, FINDING_DIFFERS, p->subject->path, "mount the same file system",
                "the directory %s is on the file system at %s, but on %s on that at %s",
                p->subject->path, p->here->mount_point, c->owner, point);
     /* Nodes may know one server by different names, and one disk as different devices. */
     if (there != NULL && here != NULL && !text_starts_with(p->there->export, "/dev/") &&
         strcmp(point, p->here->mount_point) == 0 && strcmp(there, here) != 0)
-        REPORT(c, FINDING_DIFFERS, point,
+        REPORT(c, FINDING_DIFFERS, point, "mount the same directory",
                "another directory of a server is mounted at %s than on %s", point, c->owner);
 }
 
@@ -194,6 +284,18 @@ static enum finding_kind weigh_absence(const struct comparison *c, const struct 
     return is_accepted(c, kind, p->subject->path) ? FINDING_KIND_COUNT : kind;
 }
 
+static const char *cure_absence(const struct comparison *c, const struct pair *p, const char *path)
+{
+    if (p->there->kind == PATH_SPECIAL)
+        return "add the server of that socket to the group, or run it on every node";
+    if (path_is_within(path, "/run"))
+        return "let the start or tmpfiles.d create it";
+    if (p->subject->role == ROLE_OUTPUT_DIRECTORY)
+        return RUN(c, "install -d -o %s -g %s -m %o %s", shell_word(p->there->user).text,
+                   shell_word(p->there->group).text, p->there->mode, shell_path(path).text);
+    return copy_from_owner(c, path);
+}
+
 /* If the absence of `p` has the kind `wanted`, report it with all that is missing for the same
  * reason. */
 static void report_absence(struct comparison *c, struct pair *p, enum finding_kind wanted)
@@ -217,19 +319,19 @@ static void report_absence(struct comparison *c, struct pair *p, enum finding_ki
             example = q;
     }
     const char *path = example->subject->path;
+    const char *cure = cure_absence(c, example, files > 1 ? top : path);
 
     if (files > 1 && strcmp(top, path) != 0)
-        findings_note(c->out, wanted, top,
-                      "the directory %s is missing, with %s and %u other file%s", top, path,
-                      files - 1, plural_s(files - 1));
+        NOTE(c, wanted, top, cure, "the directory %s is missing, with %s and %u other file%s", top,
+             path, files - 1, plural_s(files - 1));
     else if ((example->here->traits & TRAIT_DANGLING) != 0)
-        findings_note(c->out, wanted, path, "the symbolic link %s leads to %s, which is missing",
-                      path, top);
+        NOTE(c, wanted, path, cure_absence(c, example, example->there->real),
+             "the symbolic link %s leads to %s, which is missing", path, top);
     else if (!path_is_within(path, top))
-        findings_note(c->out, wanted, path, "%s is missing, which would stand for the %s %s of %s",
-                      top, noun(example), path, c->owner);
+        NOTE(c, wanted, path, cure, "%s is missing, which would stand for the %s %s of %s", top,
+             noun(example), path, c->owner);
     else
-        findings_note(c->out, wanted, path, "the %s %s is missing", noun(example), path);
+        NOTE(c, wanted, path, cure, "the %s %s is missing", noun(example), path);
 }
 
 static void judge_needed_absence(struct comparison *c, struct pair *p)
@@ -251,13 +353,14 @@ static void judge_doubtful_absence(struct comparison *c, struct pair *p)
 static void judge_kind(struct comparison *c, struct pair *p)
 {
     if (p->here->kind == PATH_UNREACHABLE && is_present(p->there))
-        REPORT(c, severity(p), p->subject->path, "the directory %s may not be entered",
-               path_parent(p->here->real, c->out->a));
+        REPORT(c, severity(p), p->subject->path, "let Holdfast's user enter it",
+               "the directory %s may not be entered", path_parent(p->here->real, c->out->a));
     else if (is_present(p->there) && is_present(p->here) && p->there->kind != p->here->kind &&
              p->subject->role != ROLE_LINK &&
              (p->subject->role != ROLE_OUTPUT_FILE || p->here->kind == PATH_DIRECTORY))
-        REPORT(c, severity(p), p->subject->path, "%s is not a %s, unlike on %s", p->subject->path,
-               noun(p), c->owner);
+        REPORT(c, severity(p), p->subject->path,
+               arena_printf(c->out->a, "remove it, and %s", cure_absence(c, p, p->subject->path)),
+               "%s is not a %s, unlike on %s", p->subject->path, noun(p), c->owner);
     else
         return;
     settle_below(c, p->subject->path);
@@ -276,8 +379,11 @@ static void judge_empty_directory(struct comparison *c, struct pair *p)
     if (p->here->kind != PATH_DIRECTORY || (p->here->traits & ~p->there->traits & TRAIT_EMPTY) == 0)
         return;
     if (!has_finding_within(c, p->subject->path))
-        REPORT(c, FINDING_DIFFERS, p->subject->path, "the directory %s is empty, unlike on %s",
-               p->subject->path, c->owner);
+        REPORT(c, FINDING_DIFFERS, p->subject->path,
+               arena_printf(c->out->a,
+                            "if clients change it, keep it on a file system of the group; else %s",
+                            copy_from_owner(c, p->subject->path)),
+               "the directory %s is empty, unlike on %s", p->subject->path, c->owner);
     for (struct pair *q = c->pairs; q < c->end; q++)
         q->is_settled |= q->here->kind == PATH_MISSING && has_use(q, USE_UNSURE) &&
                          path_is_within(q->subject->path, p->subject->path);
@@ -291,6 +397,12 @@ static const char *account_name(const struct comparison *c, const struct pair *p
 
     return account->user[0] != '\0' ? arena_printf(c->out->a, "the user %s", account->user)
                                     : "the service's user";
+}
+
+static bool has_same_owner(const struct pair *p)
+{
+    return strcmp(p->there->user, p->here->user) == 0 &&
+           strcmp(p->there->group, p->here->group) == 0;
 }
 
 static void judge_supplies(struct comparison *c, struct pair *p)
@@ -307,8 +419,9 @@ static void judge_supplies(struct comparison *c, struct pair *p)
             (q->here->space > q->there->space || q->here->inodes > q->there->inodes) &&
             !q->is_settled && !is_accepted(c, FINDING_UNFIT, q->subject->path))
             return;
-    findings_note(c->out, FINDING_UNFIT, path, "the file system of %s has %s %s left", path,
-                  supply == SUPPLY_NONE ? "no" : "almost no", is_space ? "space" : "inodes");
+    NOTE(c, FINDING_UNFIT, path, "delete files there, or enlarge it",
+         "the file system of %s has %s %s left", path, supply == SUPPLY_NONE ? "no" : "almost no",
+         is_space ? "space" : "inodes");
 }
 
 static void judge_access(struct comparison *c, struct pair *p)
@@ -328,21 +441,27 @@ static void judge_access(struct comparison *c, struct pair *p)
         kind = FINDING_DIFFERS; /* The script may also correct the permissions. */
     if ((gained & TRAIT_READ_ONLY) != 0 && ((lost & W_OK) != 0 || has_use(p, USE_PREPARED))) {
         if (p->subject->role != ROLE_OUTPUT_FILE)
-            REPORT(c, kind, path, "unlike on %s, the %s %s is on a read-only file system", c->owner,
-                   noun(p), path);
+            REPORT(c, kind, path, "mount it writable",
+                   "unlike on %s, the %s %s is on a read-only file system", c->owner, noun(p),
+                   path);
     } else if ((gained & TRAIT_NOEXEC) != 0 && has_use(p, USE_CODE)) {
-        REPORT(c, kind, path, "unlike on %s, the file %s is on a file system with noexec", c->owner,
-               path);
+        REPORT(c, kind, path, "mount it without that option",
+               "unlike on %s, the file %s is on a file system with noexec", c->owner, path);
     } else if (lost == 0 || !is_present(p->here) ||
                (has_use(p, USE_PREPARED) && !has_use(p, USE_BY_SCRIPT))) {
         return;
     } else if (lost == p->there->allowed && closed[0] != '\0' &&
                strcmp(closed, p->there->closed_directory) != 0 && (p->here->mode & S_IROTH) != 0) {
         if (!is_accepted(c, kind, path))
-            findings_note(c->out, kind, closed, "unlike on %s, %s may not enter the directory %s",
-                          c->owner, account_name(c, p), closed);
+            NOTE(c, kind, closed, RUN(c, "chmod o+x %s", shell_path(closed).text),
+                 "unlike on %s, %s may not enter the directory %s", c->owner, account_name(c, p),
+                 closed);
     } else {
-        REPORT(c, kind, path, "unlike on %s, %s may not %s the %s %s", c->owner, account_name(c, p),
+        REPORT(c, kind, path,
+               has_same_owner(p) && p->there->mode == p->here->mode
+                   ? "correct its ACL, or the user's groups"
+                   : copy_permissions(c, p),
+               "unlike on %s, %s may not %s the %s %s", c->owner, account_name(c, p),
                (lost & X_OK) != 0   ? is_directory ? "enter" : "execute"
                : (lost & R_OK) != 0 ? "read"
                                     : "write to",
@@ -362,24 +481,25 @@ static void judge_lost_ability(struct comparison *c, struct pair *p)
     if (p->here->kind != PATH_FILE || p->subject->role == ROLE_OUTPUT_FILE)
         return;
     if ((p->there->traits & ~p->here->traits & TRAIT_IN_LOADER_CACHE) != 0)
-        REPORT(c, FINDING_UNFIT, path,
+        REPORT(c, FINDING_UNFIT, path, "run `ldconfig`",
                "unlike on %s, the dynamic loader's cache lacks the library %s", c->owner, path);
     if (p->subject->role != ROLE_INPUT)
         return;
     if ((p->here->traits & ~p->there->traits & TRAIT_EXPIRED) != 0 && p->there->contents != 0 &&
         gmtime_r(&(time_t){(time_t)p->here->expiry}, &utc) != NULL &&
         strftime(day, sizeof day, "%Y-%m-%d", &utc) > 0)
-        REPORT(c, severity(p), path, "unlike on %s, the certificate %s expired on %s", c->owner,
-               p->here->real, day);
+        REPORT(c, severity(p), path, copy_from_owner(c, p->there->real),
+               "unlike on %s, the certificate %s expired on %s", c->owner, p->here->real, day);
     else if (has_use(p, USE_CODE) && p->there->capabilities != 0 && p->here->capabilities == 0 &&
              p->here->contents != 0)
-        REPORT(c, severity(p), path, "the program %s lacks the file capabilities that it has on %s",
-               path, c->owner);
+        REPORT(c, severity(p), path, "grant them with `setcap`",
+               "the program %s lacks the file capabilities that it has on %s", path, c->owner);
     else if (has_use(p, USE_CODE) && (p->there->mode & ~p->here->mode & (S_ISUID | S_ISGID)) != 0)
-        REPORT(c, severity(p), path,
+        REPORT(c, severity(p), path, copy_permissions(c, p),
                "the program %s lacks the setuid or setgid bit that it has on %s", path, c->owner);
     else if (has_use(p, USE_CODE) && (p->here->traits & ~p->there->traits & TRAIT_EMPTY) != 0)
-        REPORT(c, severity(p), path, "the file %s is empty, unlike on %s", path, c->owner);
+        REPORT(c, severity(p), path, copy_from_owner(c, path), "the file %s is empty, unlike on %s",
+               path, c->owner);
     else
         return;
     p->is_settled = true;
@@ -407,7 +527,7 @@ static void judge_link(struct comparison *c, struct pair *p)
     if (!leads_elsewhere(p) || strcmp(p->here->real, p->subject->path) == 0 ||
         (place_is_packaged(p->there->real) && strstr(p->subject->path, ".so") != NULL))
         return;
-    REPORT(c, FINDING_DIFFERS, p->subject->path,
+    REPORT(c, FINDING_DIFFERS, p->subject->path, copy_from_owner(c, p->subject->path),
            "the symbolic link %s leads to %s, but on %s to %s", p->subject->path, p->here->real,
            c->owner, p->there->real);
     if (!has_use(p, USE_UNSURE) || p->there->kind == PATH_DIRECTORY)
@@ -447,7 +567,8 @@ static const char *gather(struct comparison *c, struct pair *first,
             list = arena_printf(c->out->a, "%s%s%s", list, files > 1 ? ", " : "", path);
         last = path;
     }
-    if (files <= NAMED_FILES_MAX)
+    /* Other files in a directory of settings may be meant to differ, so it is not copied whole. */
+    if (files <= NAMED_FILES_MAX || path_is_within(cause, "/etc"))
         return NULL;
     for (unsigned i = 0; i < count; i++)
         members[i]->is_settled = true;
@@ -468,11 +589,11 @@ static void judge_contents(struct comparison *c, struct pair *p)
     const char *list = gather(c, p, is_other_input);
 
     if (list != NULL)
-        findings_note(c->out, FINDING_DIFFERS, path, "the files %s have other contents than on %s",
-                      list, c->owner);
+        NOTE(c, FINDING_DIFFERS, path, copy_from_owner(c, cause_of(c, path)),
+             "the files %s have other contents than on %s", list, c->owner);
     else
-        findings_note(c->out, FINDING_DIFFERS, path, "the file %s has other contents than on %s",
-                      path, c->owner);
+        NOTE(c, FINDING_DIFFERS, path, copy_from_owner(c, path),
+             "the file %s has other contents than on %s", path, c->owner);
 }
 
 static void judge_own_contents(struct comparison *c, struct pair *p)
@@ -480,8 +601,8 @@ static void judge_own_contents(struct comparison *c, struct pair *p)
     const char *path = p->subject->path;
 
     if ((p->here->traits & ~p->there->traits & TRAIT_OUTDATED) != 0)
-        REPORT(c, FINDING_DIFFERS, path, "the file %s is older than its source, unlike on %s", path,
-               c->owner);
+        REPORT(c, FINDING_DIFFERS, path, "compile it again",
+               "the file %s is older than its source, unlike on %s", path, c->owner);
     if (!place_is_packaged(path))
         judge_contents(c, p);
 }
@@ -492,19 +613,17 @@ static void judge_additions(struct comparison *c, struct pair *p)
 
     if (p->subject->role == ROLE_ABSENT && p->here->kind == PATH_FILE &&
         p->there->kind == PATH_MISSING)
-        REPORT(c, FINDING_DIFFERS, path, "the file %s exists, unlike on %s", path, c->owner);
+        REPORT(c, FINDING_DIFFERS, path, RUN(c, "rm %s", shell_path(path).text),
+               "the file %s exists, unlike on %s", path, c->owner);
     if (!has_use(p, USE_INCLUDES) || (p->there->allowed & R_OK) == 0)
         return;
-    for (const char *name = p->here->entries, *end; (end = strchr(name, '/')) != NULL;
-         name = end + 1) {
-        if (slash_list_has(p->there->entries, name, (size_t)(end - name)))
-            continue;
-        const char *file = arena_printf(c->out->a, "%s/%.*s", path, (int)(end - name), name);
-        const char *suffix = path_suffix(file);
+    for (const char *list = p->here->entries, *name; slash_list_next(&list, c->out->a, &name);) {
+        const char *file = arena_printf(c->out->a, "%s/%s", path, name);
 
-        if (slash_list_has(p->subject->suffixes, suffix, strlen(suffix)) !=
-            has_use(p, USE_ANY_SUFFIX))
-            REPORT(c, FINDING_DIFFERS, file, "the file %s exists, unlike on %s", file, c->owner);
+        if (!slash_list_has(p->there->entries, name) &&
+            slash_list_has(p->subject->suffixes, path_suffix(name)) != has_use(p, USE_ANY_SUFFIX))
+            REPORT(c, FINDING_DIFFERS, file, RUN(c, "rm %s", shell_path(file).text),
+                   "the file %s exists, unlike on %s", file, c->owner);
     }
 }
 
@@ -519,8 +638,7 @@ static bool has_other_permissions(const struct pair *p)
         return false;
     return (changed &
             ~(uint32_t)(S_IWUSR | (place_is_configuration(p->subject->path) ? 0 : S_IWGRP))) != 0 ||
-           strcmp(p->there->user, p->here->user) != 0 ||
-           strcmp(p->there->group, p->here->group) != 0;
+           !has_same_owner(p);
 }
 
 static void judge_permissions(struct comparison *c, struct pair *p)
@@ -529,20 +647,20 @@ static void judge_permissions(struct comparison *c, struct pair *p)
 
     if (has_use(p, USE_NAMED) && closed[0] != '\0' && is_present(p->there) &&
         p->there->closed_directory[0] == '\0' && !has_finding_within(c, closed))
-        REPORT(c, FINDING_DIFFERS, closed,
+        REPORT(c, FINDING_DIFFERS, closed, RUN(c, "chmod o+x %s", shell_path(closed).text),
                "other users may not enter the directory %s, unlike on %s", closed, c->owner);
     if (!has_other_permissions(p) || is_accepted(c, FINDING_DIFFERS, path))
         return;
     const char *list = gather(c, p, has_other_permissions);
 
     if (list != NULL)
-        findings_note(c->out, FINDING_DIFFERS, path, "%s have other owners or modes than on %s",
-                      list, c->owner);
+        NOTE(c, FINDING_DIFFERS, path, copy_from_owner(c, cause_of(c, path)),
+             "%s have other owners or modes than on %s", list, c->owner);
     else
-        findings_note(c->out, FINDING_DIFFERS, path,
-                      "the %s %s has the owner %s:%s and mode %04o, but on %s %s:%s and %04o",
-                      noun(p), path, p->here->user, p->here->group, p->here->mode, c->owner,
-                      p->there->user, p->there->group, p->there->mode);
+        NOTE(c, FINDING_DIFFERS, path, copy_permissions(c, p),
+             "the %s %s has the owner %s:%s and mode %04o, but on %s %s:%s and %04o", noun(p), path,
+             p->here->user, p->here->group, p->here->mode, c->owner, p->there->user,
+             p->there->group, p->there->mode);
 }
 
 /* ------------------------------------------------------------------ ports and hosts */
@@ -561,13 +679,16 @@ static void compare_ports(struct comparison *c)
     for (const struct described_port *p = c->own->ports; p < c->own->ports + c->own->port_count;
          p++)
         if (p->state == LISTEN_PORT_TAKEN)
-            findings_note(c->out, FINDING_UNFIT, "", "another program uses %s port %u",
-                          p->is_udp ? "UDP" : "TCP", p->number);
+            NOTE(c, FINDING_UNFIT, "",
+                 arena_printf(c->out->a, "stop the program that `ss -lp%c sport = %u` names",
+                              p->is_udp ? 'u' : 't', p->number),
+                 "another program uses %s port %u", p->is_udp ? "UDP" : "TCP", p->number);
         else if (p->state == LISTEN_NO_ADDRESS && file_is_equal(c, p->named_in) &&
                  (p->named_in[0] == '\0' || !is_accepted(c, FINDING_UNFIT, p->named_in)))
-            findings_note(c->out, FINDING_UNFIT, p->named_in,
-                          "the service listens on the address %s, which this node does not have",
-                          p->address);
+            NOTE(c, FINDING_UNFIT, p->named_in,
+                 "let it listen on a floating IP, or on all addresses",
+                 "the service listens on the address %s, which this node does not have",
+                 p->address);
 }
 
 /* DNS may know a name that /etc/hosts lacks, so this is only a notice. */
@@ -577,7 +698,7 @@ static void compare_hosts(struct comparison *c)
         const struct described_host *there = &c->owners->hosts[i], *here = &c->own->hosts[i];
 
         if (there->addresses != here->addresses)
-            REPORT(c, FINDING_DIFFERS, "/etc/hosts",
+            REPORT(c, FINDING_DIFFERS, "/etc/hosts", "copy that line of the owner's file",
                    "/etc/hosts has %s address for %s, unlike on %s",
                    here->addresses == 0 ? "no" : "another", there->name, c->owner);
     }
@@ -626,7 +747,6 @@ void verdicts_find(const struct description *owners, const struct description *o
                 judges[i](&c, p);
         }
     }
-    out->topic = "files";
     out->topic = "ports";
     compare_ports(&c);
 }

@@ -1,6 +1,7 @@
 """`describe-files` and `compare-files`, on two trees that stand for an owner and a standby."""
 import os
 import pathlib
+import re
 import shutil
 import socket
 import subprocess
@@ -22,14 +23,14 @@ class Node:
 
     def __init__(self, top):
         self.top, self.mounts = top, ":"
+        self.binds = "".join(f"mount -n --bind {top}/{place} /{place}\n" for place in PLACES)
         for place in *PLACES, "data/observed":
             (top / place).mkdir(parents=True)
 
     def sh(self, script, stdin=b""):
-        binds = "".join(f"mount -n --bind {self.top}/{place} /{place}\n" for place in PLACES)
         return subprocess.run(
-            ["unshare", "--mount", "sh", "-ec", f"{binds}{self.mounts}\n{script}"], input=stdin,
-            stdout=subprocess.PIPE, check=True, timeout=120).stdout
+            ["unshare", "--mount", "--uts", "sh", "-ec", f"{self.binds}{self.mounts}\n{script}"],
+            input=stdin, stdout=subprocess.PIPE, check=True, timeout=120).stdout
 
     def survey(self, verb, **resource):
         request = {"dir": f"{self.top}/data/observed", "key": 7,
@@ -54,12 +55,21 @@ class Pair:
                   "ports": [{"protocol": "tcp", "address": a, "port": p} for a, p in ports]}
         (self.owner.top / "data/observed/1.record").write_bytes(msgpack.packb(record))
 
-    def findings(self, **terms):
+    def compare(self, **terms):
         described = self.owner.survey("describe-files", **terms)
         compared = self.standby.survey("compare-files", specification=described["specification"],
                                        **terms)
         assert compared["digest"] == described["digest"] != 0
-        return [f"{f['kind']}: {f['text']}" for f in compared["findings"] + described["findings"]]
+        return compared["findings"] + described["findings"]
+
+    def findings(self, **terms):
+        return [f"{f['kind']}: {f['text']}" for f in self.compare(**terms)]
+
+    def follow_remedies(self, **terms):
+        """Runs the commands of the remedies on the standby, where `ssh n1` leads to the owner."""
+        ssh = f'ssh() {{ shift; unshare --mount sh -ec "{self.owner.binds}$*"; }}\n'
+        for finding in self.compare(**terms):
+            self.standby.sh(ssh + re.search("run `(.*)`", finding["remedy"])[1])
 
 
 @pytest.fixture
@@ -102,12 +112,14 @@ SHOP_RECORD = {"/opt/shop/main.py": READ, "/opt/shop/lib": LIST, "/opt/shop/lib/
     ("touch /var/log/shop/shop.log",
      "unfit: unlike on n1, the user nobody may not write to the file /var/log/shop/shop.log"),
 ])
-def test_one_defect_is_one_finding(pair, damage, finding):
+def test_one_defect_is_one_finding_whose_remedy_cures_it(pair, damage, finding):
     pair.both(SHOP)
     pair.owner.sh("install -o nobody -m 644 /dev/null /var/log/shop/shop.log")
     pair.record(SHOP_RECORD)
     pair.standby.sh(damage)
     assert pair.findings() == ([finding] if finding else [])
+    pair.follow_remedies()
+    assert not pair.findings()
 
 
 @pytest.mark.parametrize("options, fill, finding", [
@@ -163,6 +175,58 @@ def test_a_standby_that_never_ran_the_service_needs_nothing_that_a_run_makes(pai
     assert not pair.findings()
     pair.standby.sh("rmdir /var/lib/old")
     assert pair.findings() == ["unfit: the directory /var/lib/old is missing"]
+
+
+def test_what_an_earlier_run_has_left_in_run_is_not_demanded(pair):
+    pair.both("echo /run/shop/shop.pid /run/shop/alias.sock /run/shop/table >/opt/shop.conf")
+    pair.owner.sh("mkdir /run/shop; cd /run/shop; touch shop.pid table real; ln -s real alias.sock")
+    record = {"/opt/shop.conf": READ, "/run/shop/shop.pid": WRITE, "/run/shop/table": READ}
+    pair.record(record, ROOT)
+    assert not pair.findings()
+    pair.owner.sh("chown -R nobody /run/shop")
+    pair.record(record, NOBODY)  # This user could not have made the directory.
+    assert pair.findings() == ["differs: the directory /run/shop is missing"]
+
+
+def give_own_etc(node):
+    """Lets the node change its accounts and hosts. Its chown leaves the machine's /var alone."""
+    node.mounts = (f"mkdir -p {node.top}/upper {node.top}/work; mount -nt overlay -o lowerdir=/etc,"
+                   f"upperdir={node.top}/upper,workdir={node.top}/work x /etc\n"
+                   'chown() { command chown $(echo "$@" | sed "s| /var$||"); }')
+
+
+@pytest.mark.parametrize("account, change, finding", [
+    ("shop", ":", None),
+    ("shop", "usermod -u 4002 shop",
+     "unfit: the user shop has the number 4002, but its files in /srv/disk have the UID 4001"),
+    ("shop", "groupmod -g 4002 shop",
+     "unfit: the user group shop has the number 4002, but its files in /srv/disk have the "
+     "GID 4001"),
+    ("root", "userdel shop",
+     "differs: the user shop does not exist, but its files in /srv/disk have the UID 4001")])
+def test_the_owners_of_files_on_the_storage_need_the_same_numbers(pair, account, change, finding):
+    for node in pair.owner, pair.standby:
+        give_own_etc(node)
+    pair.both("useradd -u 4001 shop")
+    pair.owner.sh("""mkdir -p /srv/disk/many /srv/disk/z/y/x; cd /srv/disk
+        seq -f many/%g 1200 | xargs touch; install -o shop /dev/null z/y/x/mine
+        install -g shop /dev/null z/y/x/ours; install -o 4999 /dev/null nameless""")
+    pair.record({}, {"user": account, "groups": [account], "overrides_permissions": False})
+    pair.standby.sh(change)
+    assert pair.findings(mounts=["/srv/disk"]) == ([finding] if finding else [])
+    pair.follow_remedies(mounts=["/srv/disk"])
+    assert not pair.findings(mounts=["/srv/disk"])
+
+
+@pytest.mark.parametrize("owner, is_compared", [("db1", True), ("db.example", False)])
+def test_a_host_in_the_settings_is_compared_unless_it_is_the_owner(pair, owner, is_compared):
+    give_own_etc(pair.owner)
+    pair.owner.mounts += f"\nhostname {owner}"
+    pair.both("echo host = db >/opt/shop.conf")
+    pair.owner.sh("echo 192.0.2.9 db >>/etc/hosts")
+    pair.record({"/opt/shop.conf": READ})
+    assert pair.findings() == [
+        "differs: /etc/hosts has no address for db, unlike on n1"] * is_compared
 
 
 def test_a_dependency_excuses_only_what_has_changed_since_its_start(pair):

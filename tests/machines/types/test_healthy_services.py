@@ -31,8 +31,7 @@ TRUE_NOTICES = [
      "Redis saves the client's counter on the node's own disk."),
     ("data-stays-behind", r"postfix-server on n.: the service writes data to /var/mail, .*",
      "Postfix delivers the client's mail to the node's own disk."),
-    ("standby-differs", r"sshd-server on n.: the files (/etc/ssh/ssh_host_[\w.]+,? ){3}"
-                        r"and 1 more below /etc/ssh have other contents than on n.",
+    ("standby-differs", r"sshd-server on n.: the file /etc/ssh/ssh_host_\S+ has other contents .*",
      "Each node has two pairs of host keys of its own, so clients complain after a move."),
     ("standby-differs", r"bind-server on n.: the file /etc/bind/rndc.key has other contents .*",
      "Each node has its own key, which a remote rndc would not know after a move."),

@@ -19,7 +19,7 @@ static void set_up(void)
                                              .uid = 100,
                                              .member_of = "shop/keys/",
                                              .given_groups = "",
-                                             .owned_storage = ""};
+                                             .unused = ""};
     own_user = owners_user;
 }
 
@@ -150,15 +150,12 @@ Test(verdicts, a_lost_ability_warns)
     cr_expect_str_eq(verdicts(), "");
 }
 
-Test(verdicts, a_uid_matters_only_on_the_groups_storage)
+Test(verdicts, a_uid_counts_only_for_an_owner_of_files_but_a_membership_always)
 {
     own_user.uid = 101;
-    cr_expect_str_eq(verdicts(), "");
-    owners_user.owned_storage = "/srv";
     own_user.member_of = "shop/";
     cr_expect_str_eq(verdicts(),
-                     "!unlike on n1, the user shop has the UID 101, and would not own its files in "
-                     "/srv~the user shop is not in the group keys of /etc/group, unlike on n1");
+                     "~the user shop is not in the group keys of /etc/group, unlike on n1");
 }
 
 Test(verdicts, a_specification_survives_its_encoding_and_any_damage)
