@@ -208,7 +208,7 @@ PAGE        := $(BUILD)/clients/web/page.o $(BUILD)/clients/web/schemas.o
 DRIVERS     := $(DRIVER_NAMES:%=$(OUT)/drivers/%)
 STORES      := $(OUT)/stores/share $(OUT)/stores/bucket
 PROGRAMS    := $(DRIVERS) $(STORES) $(addprefix $(OUT)/,holdfastd holdfast-monitor holdfast holdfast-web \
-                   holdfast-web-login libclusapi.so)
+                   holdfast-web-login libclusapi.so pam_holdfast.so)
 
 .PHONY: build
 build: $(PROGRAMS) $(BUILD)/clusapi.pc spellings
@@ -238,6 +238,12 @@ $(OUT)/libclusapi.so: private LINK_FLAGS = -shared -Wl,-soname,libclusapi.so.0,-
 $(OUT)/libclusapi.so.0:
 	$(Q)mkdir -p $(@D) && ln -sf libclusapi.so $@
 $(BUILD)/clients/clusapi/%.o: FIRST += -Iclients/clusapi/include -DHOLDFAST_C_PRINTF
+
+# The PAM module for HostName. It never has sanitizers, because systemd loads it.
+PAM_OBJECTS := $(call objects,resources/os/host_name_pam/main.c resources/os/host_name.c)
+$(call program,$(OUT)/pam_holdfast.so,$(PAM_OBJECTS))
+$(OUT)/pam_holdfast.so: private LINK_FLAGS = -shared -fno-sanitize=all -Wl,--as-needed
+$(PAM_OBJECTS): LAST += -fno-sanitize=all
 
 # The library that holdfast-faults preloads into a node. It never has sanitizers, because the node's
 # services load it, too.

@@ -45,6 +45,7 @@ FILES_programs = \
     $(call into,755,$(addprefix $(OUT)/,holdfastd holdfast-monitor holdfast-web),$(PREFIX)/sbin) \
     $(call into,755,$(OUT)/holdfast,$(PREFIX)/bin) \
     $(call into,755,$(DRIVERS),$(PRIVATEDIR)/drivers) \
+    $(call into,644,$(OUT)/pam_holdfast.so,$(PRIVATEDIR)) \
     $(call into,755,$(STORES),$(PRIVATEDIR)/stores) \
     $(call into,644,$(if $(filter uninstall,$@),$(SEALED),$(SEALED_AVAILABLE)),$(PRIVATEDIR)/sealed) \
     $(foreach verb,fence unfence,$(call as,755,packaging/drbd-handler,$(PRIVATEDIR)/drbd-$(verb)-peer)) \

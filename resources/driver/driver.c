@@ -20,6 +20,7 @@
 #include "base/memory.h"
 #include "base/os/limit_clock.h"
 #include "net/msgpack.h"
+#include "resources/driver/handler/service_variables.h"
 #include "resources/driver/private.h"
 #include "resources/driver/program.h"
 #include "resources/driver/secrets.h"
@@ -742,6 +743,20 @@ static enum driver_outcome take_over_if_running(struct driver *d, const struct d
         why);
 }
 
+static const char *find_host_name_obstacle(struct driver *d)
+{
+    return standby_check_host_name(configured_host_name(d->type, d->properties, &d->call));
+}
+
+static enum driver_outcome start_resource(struct driver *d, const struct driver_ops *ops)
+{
+    if (d->only_if_running)
+        return take_over_if_running(d, ops);
+    enum driver_outcome outcome = driver_refuse_unprivileged(find_host_name_obstacle(d));
+
+    return outcome == DRIVER_DONE ? ops->online(d) : outcome;
+}
+
 static enum driver_outcome dispatch_call(struct driver *d, const struct driver_ops *ops,
                                          const struct driver_call *call)
 {
@@ -749,7 +764,7 @@ static enum driver_outcome dispatch_call(struct driver *d, const struct driver_o
         d->guard = (enum disk_guard)call->guard;
     switch (call->verb) {
     case DRIVER_ONLINE:
-        return d->only_if_running ? take_over_if_running(d, ops) : ops->online(d);
+        return start_resource(d, ops);
     case DRIVER_FIND:
         return ops->find(d);
     case DRIVER_RESUME:
@@ -930,6 +945,8 @@ static int run_could_start_command(struct driver *d, const struct driver_ops *op
         return run_probe_command(d, ops);
     /* First, since could_start() may give up root. */
     const char *lack = check_holds_directory(&d->arena);
+    if (lack == nullptr)
+        lack = find_host_name_obstacle(d);
     bool has_failed = ops->could_start != NULL && ops->could_start(d) != DRIVER_DONE;
     if (value_text(d->question, "task")[0] != '\0') /* The output is the task's, not a verdict. */
         return 0;

@@ -17,6 +17,7 @@
 #include "resources/driver/driver.h"
 #include "resources/driver/secrets.h"
 #include "resources/guardian/exec.h"
+#include "resources/os/host_name.h"
 
 enum { PROGRESS_MS = 60000, BUDGET_POLL_MS = 50 };
 
@@ -31,6 +32,8 @@ static const char *enter_environment(const struct program *p)
 {
     static const char *const inherited[] = {EXEC_USER_VARIABLES, NULL};
 
+    if (!host_name_enter(p->host_name))
+        return "cannot set its host name";
     for (const char *const *name = inherited; p->user != NULL && *name != NULL; name++)
         unsetenv(*name);
     for (const char *const *entry = p->environment; entry != NULL && *entry != NULL; entry++)

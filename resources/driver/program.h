@@ -18,6 +18,7 @@ struct program {
     const char *const *argv;        /* argv[0] is looked for in PATH; NULL after the last. */
     const char *const *environment; /* Variables added to the driver's environment, or NULL. */
     const char *user;               /* The user to run as; NULL: the driver's user. */
+    const char *host_name;          /* The property HostName; NULL or "": the machine's name. */
     /* Timeout, after which the process group is killed. Under a guardian, the wait for a CPU does
      * not count while the node has its lease. */
     uint32_t limit_ms;
@@ -48,7 +49,7 @@ void program_run(const struct program *p, struct program_result *ret);
  * parent kills that group: the programs' children would otherwise outlive the driver. */
 void program_share_process_group(void);
 /* Replace this process by the program, for control() of struct driver_ops. Only `argv`,
- * `environment` and `user` count. If that fails, log why and return an exit status. */
+ * `environment`, `user` and `host_name` count. If that fails, log why and return an exit status. */
 int program_exec(const struct program *p);
 /* Get the size of the resource's log, and read the last output after offset `from`. `tail` is
  * unchanged if there is no such output. */

@@ -17,6 +17,7 @@
 #include "net/msgpack.h"
 #include "resources/guardian/cleanup/mount_table.h"
 #include "resources/os/foreign_text.h"
+#include "resources/os/host_name.h"
 #include "resources/os/privileges.h"
 
 #define GUARD_PREFIX "guard="
@@ -138,6 +139,19 @@ const char *standby_check_exec_permission(const struct value *question, const ch
     if (spawn_wait(&child, SPAWN_FOREVER) && child.status != 1)
         return NULL;
     return arena_printf(a, "the user %s may not execute the program %s", user, path);
+}
+
+const char *standby_check_host_name(const char *name)
+{
+    struct spawn child;
+
+    if (name[0] == '\0')
+        return nullptr;
+    if (spawn_fork(&child, &(struct spawn_plan){.limit_ms = SPAWN_FOREVER}))
+        _exit(host_name_enter(name) ? 0 : errno);
+    spawn_wait(&child, SPAWN_FOREVER);
+    return child.status == 0 ? nullptr
+                             : host_name_describe_error(child.status > 0 ? child.status : EPERM);
 }
 
 const char *standby_check_secret_files(const struct value *question, struct arena *a)

@@ -95,6 +95,8 @@ const char *standby_check_secret_files(const struct value *question, struct aren
 const char *standby_check_user_exists(const char *user, struct arena *a);
 /* Check that `user` and `group` exist, and that Holdfast may start a process as them. */
 const char *standby_check_account(const char *user, const char *group, struct arena *a);
+/* Check that a process can get the HostName `name`, which may be "". */
+const char *standby_check_host_name(const char *name);
 /* Check the program of the shell command in `property`. The resource type must be known. */
 const char *standby_check_shell_command(const struct value *question, const char *property,
                                         struct arena *a);

@@ -22,6 +22,7 @@
 #include "resources/guardian/stale_stop.h"
 #include "resources/os/cgroup.h"
 #include "resources/os/environment_file.h"
+#include "resources/os/host_name.h"
 #include "resources/os/logs/rename.h"
 #include "resources/os/logs/secrets.h"
 #include "resources/os/probe.h"
@@ -377,14 +378,17 @@ _Noreturn void exec_command(struct exec_order *o)
     realtime_leave();
     self_restore_oom_score();
     self_restore_file_limit();
+    dup2(null, 0);
+    dup2(o->log, 1);
+    dup2(o->log, 2);
+    bool is_driver = o->plan->driver != nullptr && o->check == nullptr;
+    if (!is_driver && !host_name_enter(o->plan->host_name))
+        report_errno_and_exit(o, STAGE_HOST_NAME, 0);
     if (o->check != NULL)
         o->plan = child_run_probes(o, &service_user);
     const struct guardian_plan *plan = o->plan;
     if (o->cgroup != NULL)
         cgroup_enter(o->cgroup);
-    dup2(null, 0);
-    dup2(o->log, 1);
-    dup2(o->log, 2);
     umask(022);
     child_set_environment(plan->environment);
     child_export_main_pid(o->main);

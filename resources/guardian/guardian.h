@@ -99,6 +99,7 @@ struct guardian_plan {
     const struct guardian_driver *driver;
 
     const char *group; /* NULL: the user's. */
+    const char *host_name; /* For all commands but a driver; NULL or "": the machine's. */
     /* Read for each command, after `environment`. One with "-" before its path may be missing; for
      * STOP any may. NULL after the last; NULL: none. */
     const char *const *environment_files;

@@ -75,6 +75,7 @@ enum guardian_stage {
     STAGE_RLIMIT,      /* item: position of the limit */
     STAGE_CGROUP,      /* item: enum cgroup_limit */
     STAGE_SECRETS,     /* text */
+    STAGE_HOST_NAME,
 };
 
 enum { GUARDIAN_TEXT_BYTES = 304 };

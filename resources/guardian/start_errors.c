@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "resources/guardian/protocol.h"
+#include "resources/os/host_name.h"
 #include "resources/schema/rlimits.h"
 
 static void describe_cgroup_error(const struct guardian_message *m, char *text, size_t size)
@@ -49,6 +50,8 @@ void guardian_describe_start_error(const struct guardian_plan *plan,
                  why, m->detail == EPERM ? "; raise the hard limit of holdfastd" : "");
     else if (stage == STAGE_ENVIRONMENT || stage == STAGE_SECRETS)
         snprintf(text, size, "%s", m->text);
+    else if (stage == STAGE_HOST_NAME)
+        snprintf(text, size, "%s", host_name_describe_error(m->detail));
     else if (stage == STAGE_CGROUP)
         describe_cgroup_error(m, text, size);
     else

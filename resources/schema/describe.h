@@ -9,6 +9,7 @@
 
 /* The words of an instruction that chooses between a kill and a graceful stop. */
 extern const struct measure_word kill_or_stop[];
+const char *given_check_host_name(const char *text, struct arena *a);
 const char *given_check_service_fencing(const char *text, struct arena *a);
 
 /* Each macro takes more members of struct type_property as its last arguments, such as MS or
@@ -77,6 +78,9 @@ const char *given_check_service_fencing(const char *text, struct arena *a);
         "DiskFencing", "auto",                                                                     \
         "guard if the lease is not enough: auto, watchdog or none; wait: always wait for fencing", \
         .fault = given_check_service_fencing, .level = 8, NO_FILE, __VA_ARGS__)
+#define HOST_NAME(...)                                                                      \
+    TEXT("HostName", "", "host name that the service sees on every node; empty: no change", \
+         .fault = given_check_host_name, .level = 8, NO_FILE, __VA_ARGS__)
 #define CHECK_RETRIES                                                                           \
     NUMBER("CheckFailures", 3, 1000, "consecutive failed health checks that fail the resource", \
            .min = 1),                                                                           \

@@ -42,7 +42,7 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
                "time between the stop signal and killing the container", MS),                      \
         TEXT("Socket", socket_, "Unix socket of the engine's API", .fault = given_check_socket,    \
              ROOT_USES(CONTEXT)),                                                                  \
-        CHECKS, SERVICE_FENCING()
+        CHECKS, SERVICE_FENCING(), HOST_NAME()
 
 /* The kernel still answers for the IP address of a frozen container. On a macvlan or similar
  * network, the container's replacement on another node has the same address. */

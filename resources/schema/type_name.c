@@ -18,6 +18,14 @@ static const char *validate_dns_name(const char *text, struct arena *)
                       "app.example.com";
 }
 
+const char *given_check_host_name(const char *text, struct arena *a)
+{
+    constexpr size_t HOST_NAME_BYTES_MAX = 64;
+
+    return strlen(text) > HOST_NAME_BYTES_MAX ? "a host name has at most 64 characters"
+                                              : validate_dns_name(text, a);
+}
+
 static const char *validate_dns_server(const char *text, struct arena *)
 {
     struct address server;

@@ -37,6 +37,7 @@ static const struct type_property properties[] = {
     CHECK_RETRIES,
     CONFIG_TEST(.is_exact = true),
     SERVICE_FENCING(),
+    HOST_NAME(.is_exact = true),
 };
 
 static uint32_t default_terminate_budget_ms(const struct type *t, const struct value *set)

@@ -83,6 +83,7 @@ static const struct type_property properties[] = {
     CHECKS,
     CONFIG_TEST(),
     SERVICE_FENCING(),
+    HOST_NAME(),
 };
 
 static struct suspendability get_process_suspendability(const struct type *t,

@@ -19,6 +19,7 @@ static const struct type_property properties[] = {
     CHECKS,
     CONFIG_TEST(),
     SERVICE_FENCING(),
+    HOST_NAME(),
 };
 
 static uint32_t default_terminate_budget_ms(const struct type *t, const struct value *set)

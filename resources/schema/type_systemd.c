@@ -14,6 +14,7 @@ static const struct type_property properties[] = {
     CHECKS,
     CONFIG_TEST(),
     SERVICE_FENCING(),
+    HOST_NAME(),
 };
 
 const struct type systemd_type = {

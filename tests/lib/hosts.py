@@ -105,6 +105,7 @@ class Host:
                     "lib/holdfast": [f"{folder}/{file.name}"
                                      for folder in ("drivers", "stores", "sealed")
                                      for file in (build / folder).glob("*")]}
+        programs["lib/holdfast"] += [file.name for file in build.glob("pam_holdfast.so")]
         for folder, names in programs.items():
             for name in names:
                 to = self.path(f"/usr/local/{folder}/{name}")

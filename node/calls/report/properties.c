@@ -18,7 +18,7 @@ static const char harmless[] =
     "Address CannotOnlineOn CheckHttp CheckTcp ContainerName ControlActions CurrentDirectory "
     "Device Directory DiskFencing Domain EnvironmentFiles FailPromoteOn Group Image Interface "
     "Limits MigrationDataUri MigrationUri Network Of Ports ReadyHttp ReadyTcp RecordFile Secrets "
-    "ServiceName Socket StatePath SubnetMask Uri User Volumes "
+    "HostName ServiceName Socket StatePath SubnetMask Uri User Volumes "
     "BinDirectory DataDirectory Replication WalDirectory "
     /* Common OCF agents. */
     "binary cidr_netmask config configfile datadir drbd_resource fstype nic pgdata vgname ";

@@ -344,6 +344,7 @@ static void driven_online(struct handler *h, const uint8_t *instructions, size_t
         .driver = &h->driver,
         .secrets_dir = secret_files_dir(c->dir, c->id, &h->arena),
         .output_mib_s = GUARDIAN_OUTPUT_MIB_S,
+        .host_name = configured_host_name(c->type, c->properties, &h->arena),
         .check_user = configured_service_user(c, &h->arena),
         .check_environment = build_command_environment(c, &h->arena),
     };

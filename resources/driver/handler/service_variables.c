@@ -77,6 +77,14 @@ void enter_isolated_service_environment(struct driver *d)
     unsetenv(ORPHANS_VARIABLE);
 }
 
+const char *configured_host_name(const struct type *t, const struct value *properties,
+                                 struct arena *a)
+{
+    return type_find_property(t, "HostName") != nullptr
+               ? type_get_text(t, properties, "HostName", a)
+               : "";
+}
+
 static bool property_applies_on_host(const struct handler_context *c, const char *name)
 {
     return !c->type->is_container && type_find_property(c->type, name) != NULL;

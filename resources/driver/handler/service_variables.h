@@ -17,5 +17,8 @@ void enter_isolated_service_environment(struct driver *d);
  * user is NULL if it is that of the monitor process. */
 const char *configured_service_user(const struct handler_context *c, struct arena *a);
 const char *const *build_command_environment(const struct handler_context *c, struct arena *a);
+/* Get the property HostName; "" if it is not set, or the type lacks it. */
+const char *configured_host_name(const struct type *t, const struct value *properties,
+                                 struct arena *a);
 
 #endif

@@ -118,6 +118,19 @@ static void add_memory_limit(const struct driver *d, json_t *host)
         json_object_set_new(host, "MemorySwap", json_integer(bytes));
 }
 
+/* On the host's network, and under Podman, a container would inherit the node's /etc/hosts, where
+ * the name may be that of another node. */
+static void add_host_name(struct driver *d, json_t *spec, json_t *host)
+{
+    const char *name = driver_text(d, "HostName");
+    bool has_host_network = strcmp(json_text(json_object_get(host, "NetworkMode")), "host") == 0;
+
+    set_text_if_nonempty(spec, "Hostname", name);
+    if (name[0] != '\0' && (has_host_network || engine_is_podman(d)))
+        json_array_append_new(ensure_json_member(host, "ExtraHosts", json_array),
+                              json_sprintf("%s:127.0.0.1", name));
+}
+
 /* Parse the property Options, the base JSON to which the other properties are added. */
 static enum driver_outcome read_options(struct driver *d, json_t **ret)
 {
@@ -143,6 +156,7 @@ static void add_properties(struct driver *d, json_t *spec)
     set_text_if_nonempty(spec, "Image", driver_text(d, "Image"));
     set_text_if_nonempty(spec, "User", driver_text(d, "User"));
     set_text_if_nonempty(host, "NetworkMode", driver_text(d, "Network"));
+    add_host_name(d, spec, host);
     add_memory_limit(d, host);
     add_environment(d, spec);
     add_credentials(spec, host);

@@ -261,6 +261,7 @@ struct action_result action_run(const struct instance *in, struct request reques
     const struct program p = {
         .argv = (const char *const[]){in->agent.path, action, NULL},
         .environment = agent_env(in, &request),
+        .host_name = driver_text(in->d, "HostName"),
         .limit_ms = request.limit_ms,
         .progress = arena_printf(a, "the agent's %s", format_action_label(in, &request)),
         .within_budget = request.within_budget ? in->d : NULL,
@@ -296,5 +297,6 @@ int action_exec(const struct instance *in, const char *name, uint32_t time_ms)
     return program_exec(&(struct program){
         .argv = (const char *const[]){in->agent.path, name, NULL},
         .environment = agent_env(in, &(struct request){.name = name, .limit_ms = time_ms}),
+        .host_name = driver_text(in->d, "HostName"),
     });
 }

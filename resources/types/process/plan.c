@@ -94,6 +94,7 @@ const char *process_build_guardian_config(struct handler *h)
         .directory = get_text_property(h, "CurrentDirectory"),
         .user = get_text_property_or_null(h, "User"),
         .group = get_text_property_or_null(h, "Group"),
+        .host_name = get_text_property(h, "HostName"),
         .environment = build_command_environment(c, &h->arena),
         .id = c->id,
         .identity = c->identity,

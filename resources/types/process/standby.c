@@ -57,6 +57,7 @@ int process_could_start(void)
     }
     q.properties = value_get_map(q.question, "properties");
     const char *lack = find_missing_account(&q);
+    lack = lack != NULL ? lack : standby_check_host_name(get_text_property(&q, "HostName"));
     lack = lack != NULL ? lack : find_missing_file(&q);
     lack = lack != NULL ? lack : standby_check_shell_command(q.question, "CommandLine", &q.a);
     lack = lack != NULL ? lack : test_configuration(&q);

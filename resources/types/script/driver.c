@@ -71,6 +71,7 @@ static bool run_action_with_limit(struct driver *d, const char *verb, uint32_t l
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), verb, NULL},
         .environment = script_environment(d, verb, effective_timeout_ms(d, verb, limit_ms)),
         .user = user[0] != '\0' ? user : NULL,
+        .host_name = driver_text(d, "HostName"),
         .limit_ms = limit_ms,
         .progress = arena_printf(&d->call, "the script's %s", verb),
     };
@@ -221,6 +222,7 @@ static int run_control_action(struct driver *d, uint32_t function, uint32_t time
         .argv = (const char *const[]){driver_text(d, "ScriptFilepath"), "control", number, NULL},
         .environment = script_environment(d, "control", time_ms),
         .user = user[0] != '\0' ? user : NULL,
+        .host_name = driver_text(d, "HostName"),
     });
 }
 

@@ -71,6 +71,7 @@ static bool remove_gates(char *path, const char *service_name, struct arena *a)
         remove_drop_ins(arena_printf(a, "%s.d/zz-holdfast*.conf", unit), "", a);
         remove_drop_ins(arena_printf(a, "%s.d/zz-holdfast-timer.conf", service_name), "", a);
         remove_drop_ins("*.d/" STEP_DROP_IN, arena_printf(a, ADMIT "%s\n", unit), a);
+        unlink(unit_pam_path(unit, a));
         unlink(path);
         rmdir(dir);
     }

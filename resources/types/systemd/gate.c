@@ -3,12 +3,17 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
+#include "base/digest.h"
+#include "base/os/process.h"
 #include "base/text.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/driver/secrets.h"
@@ -70,6 +75,28 @@ static const char *credential_lines(struct driver *d)
     return lines;
 }
 
+const char *unit_pam_path(const char *unit, struct arena *a)
+{
+    return arena_printf(a, "/etc/pam.d/" PAM_NAME_PREFIX "%016" PRIx64,
+                        digest_bytes(unit, strlen(unit)));
+}
+
+/* Write the PAM service that gives the unit's commands their HostName, and admits no login. */
+static bool write_pam_service(struct driver *d, const char *unit)
+{
+    char drivers[PATH_MAX];
+
+    return process_get_exe_directory(drivers) &&
+           runtime_file_write(unit_pam_path(unit, &d->call),
+                              arena_printf(&d->call,
+                                           "# Holdfast gives %s its HostName.\n"
+                                           "auth required pam_deny.so\n"
+                                           "account required pam_permit.so\n"
+                                           "session required %s/../pam_holdfast.so %s\n",
+                                           unit, drivers, driver_text(d, "HostName")),
+                              &d->call);
+}
+
 static const char *format_environment_line(struct driver *d, const char *name, const char *value)
 {
     if (value == NULL)
@@ -115,7 +142,8 @@ bool unit_has_drop_in(const char *unit, struct arena *a)
 
 /* With the session class "none", pam_systemd leaves su, runuser and sudo in the unit's cgroup. A
  * logind that does not know the class refuses the session, with the same effect. */
-static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in kind)
+static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in kind,
+                          const char *more_lines)
 {
     const char *path = drop_in_path(unit, &d->call);
     const char *text =
@@ -130,10 +158,10 @@ static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in 
                      "EnvironmentFile=-%s\n"
                      "Restart=no\n"
                      "RestartForceExitStatus=\n"
-                     "StandardInput=file:" PERMITS "/%%n.exec\n%s",
+                     "StandardInput=file:" PERMITS "/%%n.exec\n%s%s",
                      handover_helper_unit_name(&d->call),
                      strchr(unit, '\\') != NULL ? environment_path(d, unit) : PERMITS "/%n.env",
-                     kind == GATE_OWN ? credential_lines(d) : "");
+                     kind == GATE_OWN ? credential_lines(d) : "", more_lines);
 
     if (kind == GATE_ANY && unit_has_drop_in(unit, &d->call))
         return true;
@@ -145,28 +173,83 @@ static bool write_drop_in(struct driver *d, const char *unit, enum gate_drop_in 
            runtime_file_write(path, text, &d->call);
 }
 
-int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
-                      enum gate_drop_in kind)
+static int apply_drop_in(struct driver *d, struct manager *m, struct service *s,
+                         enum gate_drop_in kind, const char *more_lines)
 {
     const char *unit = s->id;
-    int rc = kind == GATE_ANY ? 0 : handover_start_helper_unit(m, &d->call);
 
-    if (rc < 0)
-        return rc;
-    if (kind == GATE_OWN)
-        boot_gate_write(d, unit);
-    if (!write_drop_in(d, unit, kind)) {
+    if (!write_drop_in(d, unit, kind, more_lines)) {
         snprintf(m->error, sizeof m->error, "cannot write the unit's drop-in: %s", strerror(errno));
         return -EIO;
     }
     /* Try without a daemon-reload: systemd rereads the files of a stopped, unreferenced unit. */
-    rc = service_read(m, unit, &d->call, s);
+    int rc = service_read(m, unit, &d->call, s);
     if (rc < 0 || (!s->need_daemon_reload && unit_drop_in_is_loaded(s, &d->call)) ||
         (kind == GATE_ANY && unit_drop_in_is_overridden(s, &d->call)))
         return rc;
     driver_log("reloading systemd to apply the drop-in of %s", unit);
     rc = manager_invoke(m, "Reload", "");
     return rc < 0 ? rc : service_read(m, unit, &d->call, s);
+}
+
+/* Under User=root, systemd would hand root each StateDirectory and the like, with all its files.
+ * Returns one that has another owner, or null. */
+static const char *find_directory_of_other_user(const struct service *s, struct arena *a)
+{
+    static const char *const parents[] = {"/run", "/var/lib", "/var/cache", "/var/log"};
+    struct stat found;
+
+    for (size_t i = 0; i < COUNT(parents); i++) {
+        for (const char **name = s->directories[i]; *name != nullptr; name++) {
+            const char *path = arena_printf(a, "%s/%s", parents[i], *name);
+
+            if (stat(path, &found) == 0 && found.st_uid != 0)
+                return path;
+        }
+    }
+    return nullptr;
+}
+
+/* systemd opens a PAM session only for a unit with a user. And with Type=exec, version 252 waits in
+ * vain for the session's helper process to exec. The unit's own User= and Type= show only while the
+ * drop-in has neither, so those are added in a second step. */
+static int apply_drop_in_with_host_name(struct driver *d, struct manager *m, struct service *s)
+{
+    const char *path = unit_pam_path(s->id, &d->call);
+    const char *lines = arena_printf(&d->call, "PAMName=%s\n", basename(path));
+
+    if (!write_pam_service(d, s->id)) {
+        snprintf(m->error, sizeof m->error, "cannot write %s: %s", path, strerror(errno));
+        return -EIO;
+    }
+    int rc = apply_drop_in(d, m, s, GATE_OWN, lines);
+    if (rc < 0)
+        return rc;
+    bool lacks_user = s->user[0] == '\0' && !s->dynamic_user;
+    const char *directory = lacks_user ? find_directory_of_other_user(s, &d->call) : nullptr;
+
+    if (directory != nullptr) {
+        snprintf(m->error, sizeof m->error, "HostName needs a User= in the unit, who will own %s",
+                 directory);
+        return -EINVAL;
+    }
+    lines = arena_printf(&d->call, "%s%s%s", lines, lacks_user ? "User=root\n" : "",
+                         strcmp(s->type, "exec") == 0 ? "Type=simple\n" : "");
+    return apply_drop_in(d, m, s, GATE_OWN, lines);
+}
+
+int unit_load_drop_in(struct driver *d, struct manager *m, struct service *s,
+                      enum gate_drop_in kind)
+{
+    int rc = kind == GATE_ANY ? 0 : handover_start_helper_unit(m, &d->call);
+
+    if (rc < 0)
+        return rc;
+    if (kind == GATE_OWN)
+        boot_gate_write(d, s->id);
+    if (kind == GATE_OWN && driver_text(d, "HostName")[0] != '\0')
+        return apply_drop_in_with_host_name(d, m, s);
+    return apply_drop_in(d, m, s, kind, "");
 }
 
 /* Skip a unit with StandardInput=. Its start must be refused, and the drop-in would mask that. */
@@ -191,7 +274,7 @@ void install_drop_in_for_missing_unit(struct driver *d, const struct service *s)
     int lock = unit_take_start_lock(d, s->id);
     if (lock < 0)
         return;
-    write_drop_in(d, s->id, GATE_ANY);
+    write_drop_in(d, s->id, GATE_ANY, "");
     close(lock);
 }
 
@@ -199,6 +282,7 @@ bool unit_remove_drop_in(struct driver *d, const char *unit)
 {
     unlink(permit_path(d, unit, "exec"));
     unlink(environment_path(d, unit));
+    unlink(unit_pam_path(unit, &d->call));
     return unlink(drop_in_path(unit, &d->call)) == 0;
 }
 

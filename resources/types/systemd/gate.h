@@ -33,9 +33,13 @@
 #include "resources/types/systemd/service.h"
 
 #define PERMITS "/run/holdfast-permits"
+#define PAM_NAME_PREFIX "holdfast-unit-"
 
 /* Get the path PERMITS/UNIT.SUFFIX, in the arena of the current call. */
 const char *permit_path(struct driver *d, const char *unit, const char *suffix);
+
+/* Get the file of the PAM service by which the unit gets its HostName. */
+const char *unit_pam_path(const char *unit, struct arena *a);
 
 /* Point the permit file `path` to `target`, atomically. */
 bool permit_link(struct driver *d, const char *path, const char *target);
@@ -49,8 +53,8 @@ bool unit_reserve_for_driver(struct driver *d, const char *unit);
 int unit_take_start_lock(struct driver *d, const char *unit);
 
 enum gate_drop_in {
-    GATE_OWN,   /* Write the start-blocking drop-in for this driver's unit, with its Secrets. */
-    GATE_PLAIN, /* Write the drop-in for the unit of another resource that has no Secrets. */
+    GATE_OWN,   /* Write the drop-in for this driver's unit, with Secrets and HostName. */
+    GATE_PLAIN, /* Write the drop-in for the unit of another resource that has neither. */
     GATE_ANY,   /* Write the start-blocking drop-in only if the unit has none yet. */
 };
 /* Write the drop-in, have systemd load it if needed, and reread `s`. Returns 0 or -errno. */

@@ -87,6 +87,8 @@ static void decide_if_unit_may_start(struct walk *w, struct driver *d,
         deny_start(p, PULLED_OFFLINE, "is set to stay offline: bring the whole group online");
     else if (*type_get_strings(d->type, value_get(r, "properties"), "Secrets", w->arena) != NULL)
         deny_start(p, PULLED_LATER, "has Secrets, so it must start first: add a dependency on it");
+    else if (*type_get_text(d->type, value_get(r, "properties"), "HostName", w->arena) != '\0')
+        deny_start(p, PULLED_LATER, "has HostName, so it must start first: add a dependency on it");
 }
 
 static bool resource_is_pulled_in_too(const struct walk *w, const struct value *resource)

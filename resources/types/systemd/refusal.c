@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
+#include "base/text.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/steps/steps.h"
@@ -22,7 +23,11 @@ enum driver_outcome check_systemd_is_usable(void)
 
 static const char *find_unsupported_unit_setting(struct driver *d, const struct service *s)
 {
-    if (s->pam_name[0] != '\0')
+    for (const struct service_command *c = s->start_list; c != nullptr; c = c->next)
+        if (c->is_privileged && driver_text(d, "HostName")[0] != '\0')
+            return "has + or ! before its ExecStart, which HostName cannot reach: remove the "
+                   "prefix";
+    if (s->pam_name[0] != '\0' && !text_starts_with(s->pam_name, PAM_NAME_PREFIX))
         return "has PAMName=, which moves its processes out of its cgroup: remove that setting";
     if (strcmp(s->standard_input, "null") != 0 && !unit_drop_in_is_loaded(s, &d->call) &&
         !unit_has_drop_in_of_alias(s, &d->call))

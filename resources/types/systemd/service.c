@@ -95,6 +95,7 @@ static const struct field {
     {"ExecStop", COMMANDS, AT(exec_stop)},
     {"ExecStopPost", COMMANDS, AT(exec_stop_post)},
     {"ExecStartPreEx", COMMAND_LIST, AT(start_pre_list)},
+    {"ExecStartEx", COMMAND_LIST, AT(start_list)},
     {"ExecStopEx", COMMAND_LIST, AT(stop_list)},
     {"ExecStopPostEx", COMMAND_LIST, AT(stop_post_list)},
     {"KillSignal", "i", AT(kill_signal)},

@@ -53,8 +53,9 @@ struct service {
     int dynamic_user, delegate;
     bool has_own_mounts; /* BindPaths, MountImages or the like. */
     struct service_commands exec_condition, exec_start_pre, exec_start, exec_stop, exec_stop_post;
-    struct service_command *start_pre_list, *stop_list, *stop_post_list; /* All, in their order. */
-    const char *what, *mount_options;                                    /* Only for mounts. */
+    struct service_command *start_pre_list, *start_list, *stop_list,
+        *stop_post_list;              /* In order. */
+    const char *what, *mount_options; /* Only for mounts. */
     /* The remaining members are set only for timers. */
     const char *triggers; /* The unit that the timer starts (Unit=). */
     int persistent;
