@@ -20,6 +20,7 @@
 #include "resources/inspect/discovery/protocol.h"
 #include "resources/inspect/recorder/protocol.h"
 #include "resources/inspect/survey.h"
+#include "resources/inspect/usage.h"
 #include "resources/monitor/host.h"
 #include "resources/monitor/link/monitor_files.h"
 #include "resources/os/file_hashes.h"
@@ -258,6 +259,8 @@ int main(int argc, char **argv)
         return compare_files_main();
     if (argc == 2 && strcmp(argv[1], DISCOVERY_VERB) == 0)
         return discovery_main();
+    if (argc == 2 && strcmp(argv[1], USAGE_VERB) == 0)
+        return usage_main();
     if (argc == 2 && strcmp(argv[1], "find-unmanaged") == 0)
         return find_unmanaged_main();
     if (argc == 3 && strcmp(argv[1], START_NOTE_COMMAND) == 0)

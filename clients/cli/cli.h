@@ -172,6 +172,7 @@ enum option_id {
     OPTION_ROLLING,
     OPTION_DIRECTORIES,
     OPTION_GUEST_VERSION, /* `--version N`, which hides OPTION_VERSION in its command. */
+    OPTION_CHECK_COMMAND, /* `--check COMMAND`, which hides OPTION_CHECK likewise. */
     OPTION_COUNT
 };
 
@@ -360,7 +361,7 @@ int run_cluster_create(struct cli *cli);
 int run_cluster_readiness(struct cli *cli);
 int run_cluster_validate(struct cli *cli);
 int run_cluster_roll(struct cli *cli);
-int run_cluster_drill(struct cli *cli);
+int run_drill(struct cli *cli);
 int run_cluster_stop(struct cli *cli);
 int run_cluster_start(struct cli *cli);
 int run_cluster_release(struct cli *cli);

@@ -84,10 +84,12 @@ static const char lock_notes[] =
     "  holdfast resource lock db --keep stopped --reason restore -- /usr/local/bin/restore\n";
 
 static const char drill_notes[] =
-    "Shows what the node's loss would do, tests its fence devices, and asks. Then it drains the\n"
-    "node, watches the groups, and moves them back. The downtime lasts from the beginning of a\n"
-    "group's stop until it is Online. Exits with 1 if a resource fails, or if a group cannot\n"
-    "move, does not come back, or would stay offline after a real loss.\n";
+    "Shows what the node's loss would do, tests its fence devices, and asks. Then it moves the\n"
+    "groups away and back. Before and after each move, another node connects to their TCP ports.\n"
+    "Exits with 1 if a resource fails, a port stops answering, data stays behind or goes unused,\n"
+    "or a group cannot move, does not come back, or would stay offline after a real loss.\n"
+    "The command of --check runs here, for at most a minute, with HOLDFAST_DRILL_GROUP, _OWNER,\n"
+    "_ADDRESS and _STAGE (before, away or back). If it fails at first, nothing is moved.\n";
 
 static const char stop_notes[] =
     "`stop` takes dependents offline before their providers, and leaves the daemons running.\n"
@@ -293,8 +295,8 @@ const struct command commands[] = {
     {"cluster", "maintenance", "suspend or resume recovery in the whole cluster", WORD_NONE,
      REST_SWITCH, OPTIONS(OPTION_WAIT), NULL, NULL, run_cluster_maintenance},
     {"cluster", "drill", "move a node's groups away and back, measuring downtime", WORD_NODE,
-     REST_NONE, OPTIONS(OPTION_YES, OPTION_SETTLE, OPTION_WAIT_FOR_LOCKS), NULL, drill_notes,
-     run_cluster_drill},
+     REST_NONE, OPTIONS(OPTION_YES, OPTION_SETTLE, OPTION_CHECK_COMMAND, OPTION_WAIT_FOR_LOCKS),
+     NULL, drill_notes, run_drill},
     {"cluster", "stop", "stop all groups, and remember which were online", WORD_NONE, REST_NONE,
      OPTIONS(OPTION_YES, OPTION_IGNORE_LOCKED, OPTION_WAIT_FOR_LOCKS), NULL, stop_notes,
      run_cluster_stop},
@@ -369,6 +371,9 @@ const struct command commands[] = {
      OPTIONS(CHANGES), NULL, instruction_notes, run_listed_change},
     {"group", "restart", "restart a group's running resources in place", WORD_GROUP, REST_NONE,
      OPTIONS(OPTION_IGNORE_LOCKED, OPTION_WAIT), NULL, restart_notes, run_group_restart},
+    {"group", "drill", "move a group away and back, and test it as a client", WORD_GROUP, REST_NONE,
+     OPTIONS(OPTION_YES, OPTION_TO, OPTION_SETTLE, OPTION_CHECK_COMMAND), NULL, drill_notes,
+     run_drill},
     {"group", "move", "move a group to another node", WORD_GROUP, REST_NONE,
      OPTIONS(CHANGES, OPTION_TO, OPTION_QUEUE, OPTION_RETURN_ON_ERROR, OPTION_HIGH_PRIORITY,
              OPTION_IGNORE_AFFINITY, OPTION_NO_RETURN, OPTION_SKIP_CHECK, OPTION_RISK_TWICE),

@@ -13,6 +13,7 @@ static const struct {
     {"group resource", "create", "docs/how-to/add-service.md"},
     {"group resource", "delete", "docs/how-to/move-or-stop-a-service.md#remove-a-service"},
     {"group resource", "online offline restart move", "docs/how-to/move-or-stop-a-service.md"},
+    {"group", "drill", "docs/how-to/tune-failover.md#test-a-failover"},
     {"group", "cancel", "docs/reference/operations.md"},
     {"resource", "logs", "docs/how-to/find-the-cause.md#find-out-what-happened"},
     {"resource", "run", "docs/how-to/run-a-job-once.md"},

@@ -224,6 +224,9 @@ static int take_words(struct cli *cli, int argc, char *const argv[], bool strict
         if (id == OPTION_VERSION && cli->command != NULL &&
             options_have(cli->command->options, OPTION_GUEST_VERSION))
             id = OPTION_GUEST_VERSION;
+        if (id == OPTION_CHECK && cli->command != NULL &&
+            options_have(cli->command->options, OPTION_CHECK_COMMAND))
+            id = OPTION_CHECK_COMMAND;
         if (id == OPTION_COUNT) {
             /* An unknown command is the greater fault, and has the better hint: `ps -a`. */
             if (strict)

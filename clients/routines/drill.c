@@ -58,6 +58,12 @@ static bool is_on_drill_node(const struct drill *d, const struct value *group)
     return name_equal(value_text(group, "owner"), d->name);
 }
 
+static const char *format_resume_command(const struct drill *d)
+{
+    return arena_printf(d->routine.arena, "holdfast node resume %s",
+                        shell_operand_with(d->name, "--failback", "now").text);
+}
+
 /* Refuse a node that is not simply Up: the final resume would undo a pause or a quarantine. */
 static bool check_node_can_be_drilled(struct drill *d, const struct value *status)
 {
@@ -66,7 +72,7 @@ static bool check_node_can_be_drilled(struct drill *d, const struct value *statu
 
     if (field_equals(d->node, "state", "Paused"))
         return refuse_drill(d, ERROR_CLUSTER_NODE_PAUSED, "the node is already paused",
-                            d->undo_command);
+                            format_resume_command(d));
     if (!field_equals(d->node, "state", "Up") || value_is_true(d->node, "leaving"))
         return refuse_drill(d, ERROR_CLUSTER_NODE_DOWN, "the node is down or shutting down", why);
     if (value_number(d->node, "quarantined_until_ms") != 0)
@@ -98,11 +104,14 @@ static bool find_affected_groups(struct drill *d, const struct value *status)
     VALUE_EACH (g, &groups) {
         const struct value *planned = find_group_in_list(d->plan, "groups", g);
         const char *name = value_text(g, "name"), *state = value_text(g, "state");
+        bool is_affected = planned != NULL ||
+                           (d->group == NULL && (is_on_drill_node(d, g) ||
+                                                 find_group_in_list(d->loss, "groups", g) != NULL));
         bool is_unsettled = !state_is_running(state) && strcmp(state, "Offline") != 0;
 
         if (value_is_true(planned, "ends_maintenance") ||
             value_is_true(planned, "interrupts_maintenance") ||
-            (is_on_drill_node(d, g) && is_unsettled))
+            (is_affected && is_on_drill_node(d, g) && is_unsettled))
             return refuse_drill(
                 d, ERROR_INVALID_STATE,
                 arena_printf(a, "group %s is %s", name,
@@ -110,47 +119,101 @@ static bool find_affected_groups(struct drill *d, const struct value *status)
                                  ? state
                                  : "in maintenance, and a move would interrupt the work on it"),
                 arena_printf(a, "holdfast why %s", shell_operand(name).text));
-        if (state_is_running(state) && value_get(g, "members") == NULL &&
-            (is_on_drill_node(d, g) || planned != NULL ||
-             find_group_in_list(d->loss, "groups", g) != NULL))
-            tree_append(a, &d->before, *g);
+        if (!is_affected || !state_is_running(state) || value_get(g, "members") != NULL)
+            continue;
+        if (d->group != NULL && !name_equal(name, d->group) &&
+            !state_is_running(value_text(planned, "state")))
+            return refuse_drill(d, ERROR_INVALID_STATE,
+                                arena_printf(a, "the move would stop group %s", name),
+                                "choose another node with --to");
+        tree_append(a, &d->before, *g);
     }
     if (code != 0 && code != ERROR_IO_PENDING)
         return refuse_drill(d, code, text_field(a, &replies.items[0], "detail"),
-                            "holdfast node list");
+                            d->group == NULL
+                                ? "holdfast node list"
+                                : arena_printf(a, "holdfast why %s", shell_operand(d->group).text));
     return true;
 }
 
-bool drill_plan(struct drill *d)
+static void choose_node_actions(struct drill *d)
 {
-    const struct value_pair name = TREE_PAIR("name", tree_text(d->name));
-    const struct value *cluster = NULL;
     struct routine *r = &d->routine;
 
     r->about = d->about = arena_printf(r->arena, "node %s", d->name);
-    d->undo_command = arena_printf(r->arena, "holdfast node resume %s",
-                                   shell_operand_with(d->name, "--failback", "now").text);
-    d->away = TREE_ARRAY;
+    d->undo_command = format_resume_command(d);
     d->drain = (struct action){.method = "node.pause",
                                .name = d->name,
                                .flags = FLAG_PAUSE_REMAIN |
                                         (r->waits_for_locks ? FLAG_PAUSE_WAIT_FOR_LOCKS : 0)};
     d->resume =
         (struct action){.method = "node.resume", .name = d->name, .flags = FLAG_FAILBACK_NOW};
-    if (!read_for_plan(d, "node.get", d->name, &d->node) ||
-        !read_for_plan(d, "cluster.status", NULL, &cluster))
-        return false;
-    /* The drain's dry run ignores resource locks if the drill will wait for them. */
-    uint32_t flags = r->waits_for_locks ? drain_flags_to_ignore_locks(cluster) : FLAG_PAUSE_REMAIN;
+}
 
-    return check_node_can_be_drilled(d, cluster) &&
-           simulate_step(d, TREE_OF(TREE_PAIR("method", tree_text("node.down")), name), &d->loss) &&
+static bool choose_group_actions(struct drill *d)
+{
+    struct routine *r = &d->routine;
+    const struct value *group;
+
+    r->about = d->about = arena_printf(r->arena, "group %s", d->group);
+    if (!read_for_plan(d, "group.get", d->group, &group))
+        return false;
+    d->name = value_text(group, "owner");
+    if (value_get(group, "members") != NULL || value_get(group, "set") != NULL)
+        return refuse_drill(d, ERROR_INVALID_STATE, "the copies of a set do not move",
+                            "holdfast cluster drill NODE");
+    if (!state_is_running(value_text(group, "state")))
+        return refuse_drill(
+            d, ERROR_INVALID_STATE, "the group does not run",
+            arena_printf(r->arena, "holdfast why %s", shell_operand(d->group).text));
+    if (d->target != NULL && name_equal(d->target, d->name))
+        return refuse_drill(d, ERROR_INVALID_PARAMETER, "the group runs on that node already",
+                            "choose another node with --to");
+    d->undo_command = arena_printf(r->arena, "holdfast group move %s",
+                                   shell_operand_with(d->group, "--to", d->name).text);
+    d->drain = d->resume = (struct action){.method = "group.move",
+                                           .name = d->group,
+                                           .group = d->group,
+                                           .node = d->target,
+                                           .flags = FLAG_MOVE_RETURN};
+    d->resume.node = d->name;
+    return true;
+}
+
+/* A drain's dry run ignores resource locks if the drill will wait for them. */
+static bool simulate_first_move(struct drill *d, const struct value *cluster)
+{
+    struct arena *a = d->routine.arena;
+    struct value step = tree_map_of(a, "method", tree_text(d->drain.method));
+    bool ignores_locks = d->group == NULL && d->routine.waits_for_locks;
+
+    tree_put(a, &step, "name", tree_text(d->drain.name));
+    tree_put(a, &step, "flags",
+             tree_uint(ignores_locks ? drain_flags_to_ignore_locks(cluster) : d->drain.flags));
+    if (d->group == NULL)
+        tree_put(a, &step, "drain", tree_bool(true));
+    else
+        tree_put(a, &step, "node", tree_text(d->target));
+    return simulate_step(d, &step, &d->plan);
+}
+
+bool drill_plan(struct drill *d)
+{
+    const struct value *cluster = NULL;
+
+    d->away = d->stayed = TREE_ARRAY;
+    if (d->group == NULL)
+        choose_node_actions(d);
+    else if (!choose_group_actions(d))
+        return false;
+    return read_for_plan(d, "node.get", d->name, &d->node) &&
+           read_for_plan(d, "cluster.status", NULL, &cluster) &&
+           check_node_can_be_drilled(d, cluster) &&
            simulate_step(d,
-                         TREE_OF(TREE_PAIR("method", tree_text("node.pause")), name,
-                                 TREE_PAIR("drain", tree_bool(true)),
-                                 TREE_PAIR("flags", tree_uint(flags))),
-                         &d->plan) &&
-           find_affected_groups(d, cluster);
+                         TREE_OF(TREE_PAIR("method", tree_text("node.down")),
+                                 TREE_PAIR("name", tree_text(d->name))),
+                         &d->loss) &&
+           simulate_first_move(d, cluster) && find_affected_groups(d, cluster);
 }
 
 void drill_test_fence_devices(struct drill *d)
@@ -196,6 +259,8 @@ const char *drill_describe_move(const struct drill *d, const struct value *group
 
     if (effect == NULL)
         return "keeps running";
+    if (text_starts_with(value_text(effect, "stays"), "it came back"))
+        return "is expected to fail on its new node, and to come back";
     if (value_text(effect, "stays")[0] != '\0')
         return arena_printf(a, "stays: %s", text_field(a, effect, "stays"));
     if (!state_is_running(value_text(effect, "state")))
@@ -252,9 +317,100 @@ static struct value read_unmoved_groups(struct drill *d)
     return stayed;
 }
 
+/* Note the drilled group as one that has stayed, if its move has failed. */
+static void note_failed_move(struct drill *d)
+{
+    struct arena *a = d->routine.arena;
+    struct value entry = tree_map_of(a, "name", tree_text(d->group));
+
+    tree_put(a, &entry, "text", tree_text(d->drain.setback.text));
+    if (d->drain.setback.reason != NULL &&
+        is_on_drill_node(d, routine_read_group(&d->routine, d->group, a)))
+        tree_append(a, &d->stayed, entry);
+}
+
 static bool group_has_moved(const struct drill *d, uint32_t i)
 {
     return tree_find_named(&d->stayed, value_text(&d->before.items[i], "name")) == NULL;
+}
+
+static bool group_has_failed(const struct drill *d, uint32_t i)
+{
+    return d->failures.of[i].number != 0 || d->clients[i].fault.reason != NULL;
+}
+
+/* Returns NULL, or why the user's command has failed for the group. */
+static const char *run_check_command(struct drill *d, const struct drill_client *c,
+                                     const char *owner, enum drill_stage stage)
+{
+    static const char *const stages[] = {"before", "away", "back"};
+    struct arena *a = d->routine.arena;
+    const char *variables[] = {
+        arena_printf(a, "HOLDFAST_DRILL_GROUP=%s", c->group),
+        arena_printf(a, "HOLDFAST_DRILL_OWNER=%s", owner),
+        arena_printf(a, "HOLDFAST_DRILL_ADDRESS=%s", value_text(c->visits[stage], "address")),
+        arena_printf(a, "HOLDFAST_DRILL_STAGE=%s", stages[stage])};
+    const char *failure = d->check_command != NULL ? d->run_check(d, variables) : NULL;
+
+    return failure != NULL
+               ? arena_printf(a, "with %s on %s, the check %s", c->group, owner, failure)
+               : NULL;
+}
+
+/* Test each running group as a client. A group with a failure is not kept waiting for that. Returns
+ * the first failure of the user's command, which runs only `with_command`; or NULL. */
+static const char *visit_groups(struct drill *d, enum drill_stage stage, bool with_command)
+{
+    struct routine *r = &d->routine;
+    uint64_t since_ms = clock_boot_ms();
+    const char *first_failure = NULL;
+
+    for (uint32_t i = 0; i < d->before.len && routine_sleep(r, 0); i++) {
+        struct drill_client *c = &d->clients[i];
+        const struct value *group = routine_read_group(r, c->group, r->arena);
+
+        if (!state_is_running(value_text(group, "state")) ||
+            (stage != DRILL_BEFORE && (!group_has_moved(d, i) || group_has_failed(d, i))))
+            continue;
+        drill_client_visit(c, r, stage, since_ms);
+        const char *failure =
+            with_command ? run_check_command(d, c, value_text(group, "owner"), stage) : NULL;
+
+        if (failure != NULL)
+            drill_client_fail(c, "check-failed", failure);
+        first_failure = first_failure != NULL ? first_failure : failure;
+    }
+    return first_failure;
+}
+
+/* Test the groups where they are. Returns whether the drill may move them. */
+static bool visit_groups_before(struct drill *d)
+{
+    struct arena *a = d->routine.arena;
+
+    d->clients = arena_alloc(a, d->before.len * sizeof *d->clients);
+    for (uint32_t i = 0; i < d->before.len; i++)
+        d->clients[i].group = value_text(&d->before.items[i], "name");
+    const char *failure = visit_groups(d, DRILL_BEFORE, true);
+
+    for (const struct drill_client *c = d->clients; c < d->clients + d->before.len; c++) {
+        const struct value tested = drill_client_ports(c, a, true),
+                           untested = drill_client_ports(c, a, false);
+
+        if (tested.len > 0)
+            routine_print(&d->routine, "%s answers %s on TCP port%s %s", c->group,
+                          value_text(c->visits[DRILL_BEFORE], "client"), plural_s(tested.len),
+                          text_value(a, &tested));
+        if (untested.len > 0)
+            routine_print(&d->routine,
+                          "%s is not tested on ports that are UDP or do not answer: %s", c->group,
+                          text_value(a, &untested));
+    }
+    if (failure != NULL)
+        d->drain.setback = (struct setback){"check-failed", failure, ERROR_OPERATION_ABORTED};
+    else if (d->group != NULL) /* The drill has failed already, so spare the group its moves. */
+        d->drain.setback = d->clients[0].fault;
+    return d->drain.setback.reason == NULL;
 }
 
 /* Watch the moved groups for the --settle time. Stop at the first failure: that group is down
@@ -269,7 +425,7 @@ static void watch_moved_groups(struct drill *d)
         failure_watch_update(&d->failures, &d->routine);
         for (uint32_t i = 0; i < d->before.len; i++) {
             is_away |= group_has_moved(d, i);
-            has_failed |= group_has_moved(d, i) && d->failures.of[i].number != 0;
+            has_failed |= group_has_moved(d, i) && group_has_failed(d, i);
         }
         if (!is_away || clock_boot_ms() >= end_ms)
             return;
@@ -294,9 +450,15 @@ static void observe_groups_after_drain(struct drill *d)
     routine_await_groups(&d->routine, &expected, false);
     if (d->routine.halt.reason != NULL)
         return;
-    d->stayed = read_unmoved_groups(d);
+    if (d->group != NULL)
+        note_failed_move(d);
+    else
+        d->stayed = read_unmoved_groups(d);
     failure_watch_await_usable(&d->failures, &d->routine);
+    failure_watch_update(&d->failures, &d->routine);
+    visit_groups(d, DRILL_AWAY, false); /* A group that serves no client moves back at once. */
     watch_moved_groups(d);
+    visit_groups(d, DRILL_AWAY, true);
     for (uint32_t i = 0; i < d->before.len && d->routine.halt.reason == NULL; i++) {
         const char *name = value_text(&d->before.items[i], "name");
 
@@ -412,32 +574,72 @@ static void await_failback(struct drill *d)
     routine_await_groups(&d->routine, &d->before, false); /* Wait for a failback that has begun. */
 }
 
+static bool resume_node(struct drill *d)
+{
+    if (!action_begin(&d->routine, &d->resume))
+        return false;
+    routine_print(&d->routine, "%s is resumed; its groups move back", d->name);
+    if (drill_affects_group_set(d))
+        await_instances_promotable(d);
+    await_failback(d);
+    if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
+        set_avoid_placement(d); /* The resume has cleared AvoidPlacement. */
+    return true;
+}
+
+static bool group_has_promotion(struct drill *d)
+{
+    const struct value *group = routine_read_group(&d->routine, d->group, d->routine.arena);
+
+    VALUE_EACH (resource, value_get(group, "resources"))
+        if (field_equals(resource, "type", "Promotion"))
+            return true;
+    return false;
+}
+
+/* The move back of a primary is refused until its former node has caught up. */
+static bool move_group_back(struct drill *d)
+{
+    struct routine *r = &d->routine;
+    uint64_t end_ms = clock_boot_ms() + (group_has_promotion(d) ? CATCH_UP_MS : 0);
+
+    if (d->stayed.len > 0) {
+        d->resume.index = d->failures.index + 1;
+        return true;
+    }
+    while (!action_begin(r, &d->resume))
+        if (clock_boot_ms() >= end_ms || !routine_sleep(r, SCORE_POLL_MS))
+            return false;
+    routine_print(r, "%s moves back to %s", d->group, d->name);
+    action_await(r, &d->resume);
+    routine_await_groups(r, &d->before, true);
+    return true;
+}
+
 static void move_groups_away_and_back(struct drill *d)
 {
     struct routine *r = &d->routine;
 
     if (drill_affects_group_set(d))
         d->resources_before = read_resources(d, d->routine.arena);
-    if (!action_begin(r, &d->drain))
+    if (!visit_groups_before(d) || !action_begin(r, &d->drain))
         return;
     failure_watch_init(&d->failures, d->routine.arena, &d->before, &d->groups, d->drain.index);
-    routine_print(r, "draining %s%s; if the drill is interrupted, run `%s`", d->name,
+    d->failures.expects_moves = d->group != NULL;
+    routine_print(r, "%s %s%s; if the drill is interrupted, run `%s`",
+                  d->group != NULL ? "moving" : "draining", d->drain.name,
                   r->waits_for_locks ? " as its locks are released or expire" : "",
                   d->undo_command);
     action_await(r, &d->drain);
     observe_groups_after_drain(d);
-    if (!action_begin(r, &d->resume))
+    if (!(d->group != NULL ? move_group_back(d) : resume_node(d)))
         return;
-    routine_print(r, "%s is resumed; its groups move back", d->name);
-    if (drill_affects_group_set(d))
-        await_instances_promotable(d);
-    await_failback(d);
     /* A failback reports no result, so give a service without a readiness check time to fail. */
     routine_sleep(r, MOVE_WATCH_MS);
     failure_watch_await_usable(&d->failures, r);
     failure_watch_update(&d->failures, r);
-    if (value_number(value_get_map(d->node, "properties"), "AvoidPlacement") != 0)
-        set_avoid_placement(d); /* The resume has cleared AvoidPlacement. */
+    visit_groups(d, DRILL_BACK, true);
+    failure_watch_update(&d->failures, r);
 }
 
 /* -------------------------------------------------------------- reporting */
@@ -503,6 +705,8 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
             failure != NULL ? arena_printf(d->routine.arena, "it does not run again; %s", failure)
                             : "it does not run again",
             ERROR_RESOURCE_FAILED};
+    if (d->clients[i].fault.reason != NULL && stayed == NULL)
+        return d->clients[i].fault;
     if (clone_lost_promotion_score(d, &d->resources, value_text(before, "name")))
         return (struct setback){"copy-behind", "it runs again, but could not be promoted yet",
                                 ERROR_OPERATION_ABORTED};
@@ -553,6 +757,8 @@ static struct value build_group_drill_result(struct drill *d, uint32_t i,
              sum_downtime(events, id, d->drain.index, back != 0 ? back : UINT64_MAX));
     tree_put(a, &result, "downtime_back_ms",
              back != 0 ? sum_downtime(events, id, back, UINT64_MAX) : TREE_NIL);
+    tree_put(a, &result, "ports", drill_client_ports(&d->clients[i], a, true));
+    tree_put(a, &result, "untested_ports", drill_client_ports(&d->clients[i], a, false));
     return result;
 }
 
@@ -573,14 +779,31 @@ static const char *get_drill_advice(struct arena *a, const struct value *result,
     return why;
 }
 
-static const char *describe_success(struct arena *a, unsigned groups, unsigned unjudged)
+static const char *describe_success(struct arena *a, bool is_of_group, unsigned groups,
+                                    unsigned unjudged)
 {
     if (groups == 0)
         return "no running group depends on the node, so nothing was moved";
     if (unjudged == 0)
-        return "all groups passed the drill";
+        return is_of_group ? "passed the drill" : "all groups passed the drill";
     return arena_printf(a, "%u of %u groups passed the drill, and none failed", groups - unjudged,
                         groups);
+}
+
+static const char *describe_standing(const struct drill *d)
+{
+    bool is_halted = d->routine.halt.reason != NULL;
+
+    if (d->drain.index == 0 && !is_halted)
+        return "Nothing was changed";
+    if (d->group != NULL)
+        return d->resume.index != 0 && !is_halted ? "The drill is over"
+                                                  : "The group may not be back on its node";
+    if (d->resume.index != 0)
+        return is_halted ? "The node is resumed, and its groups move back" : "The node is resumed";
+    return d->drain.index != 0
+               ? "The drill has paused the node, and has not brought its groups back"
+               : "The node may have been paused";
 }
 
 static struct routine_result report_drill(struct drill *d)
@@ -591,7 +814,7 @@ static struct routine_result report_drill(struct drill *d)
     struct value events = d->drain.index != 0 ? downtime_read_events(r, d->drain.index) : TREE_NIL;
     struct setback failure =
         d->resume.setback.reason != NULL ? d->resume.setback : d->drain.setback;
-    const char *advice = "holdfast cluster status", *standing = "Nothing was changed";
+    const char *advice = "holdfast cluster status";
     unsigned failed = 0, unjudged = 0;
 
     for (uint32_t i = 0; d->drain.index != 0 && i < d->before.len; i++) {
@@ -602,29 +825,23 @@ static struct routine_result report_drill(struct drill *d)
         if (!value_is_true(&result, "ok") && r->halt.reason == NULL && failed++ == 0)
             advice = get_drill_advice(a, &result, &d->before.items[i], &d->failures.of[i]);
     }
-    if (d->resume.index != 0) {
-        standing = r->halt.reason != NULL ? "The node is resumed, and its groups move back"
-                                          : "The node is resumed";
-        if (failed > 0)
-            failure = (struct setback){
-                "drill-failed",
-                arena_printf(a, "%u of %u groups failed the drill", failed, results.len),
-                ERROR_OPERATION_ABORTED};
-    } else if (d->drain.index != 0 || r->halt.reason != NULL) {
-        standing = d->drain.index != 0
-                       ? "The drill has paused the node, and has not brought its groups back"
-                       : "The node may have been paused";
+    if (d->resume.index != 0 && failed > 0)
+        failure = (struct setback){
+            "drill-failed",
+            arena_printf(a, "%u of %u groups failed the drill", failed, results.len),
+            ERROR_OPERATION_ABORTED};
+    if (d->resume.index == 0 && (d->drain.index != 0 || r->halt.reason != NULL))
         advice = d->undo_command;
-    }
     struct value document = tree_map_of(a, "node", tree_text(d->name));
     tree_put(a, &document, "outcome", tree_text(routine_outcome_name(r, &failure)));
     tree_put(a, &document, "groups", results);
     return (struct routine_result){
         .document = document,
-        .success = arena_printf(a, "%s: %s", d->about, describe_success(a, results.len, unjudged)),
+        .success = arena_printf(a, "%s: %s", d->about,
+                                describe_success(a, d->group != NULL, results.len, unjudged)),
         .failure = failure,
         .about = d->about,
-        .standing = standing,
+        .standing = describe_standing(d),
         .advice = advice};
 }
 

@@ -1,21 +1,28 @@
-/* A drill predicts the loss of a node, drains the node, watches its groups on their new
- * nodes, and resumes it with failback.
+/* A drill predicts the loss of a node, drains the node, tests its groups on their new nodes as a
+ * client (drill_client.h), and resumes it with failback. The drill of a group moves only that
+ * group away and back, with the groups that depend on it.
  *
- * The cluster itself remembers which groups were drained. So wherever the drill stops, one
- * `node resume --failback now` undoes it. The drain leaves locked groups alone, and takes back a
- * group that fails on its target.
+ * Wherever the drill stops, one command undoes it: the cluster itself remembers which groups were
+ * drained. A drain or move leaves locked groups alone, and takes back one that fails on its target.
  *
- * The caller zeroes the struct, sets up its routine, sets `name` and `settle_ms`, plans, may ask
- * the user, and runs. Planning can be repeated. See routine.h. */
+ * The caller zeroes the struct, sets up its routine and the members up to `run_check`, plans, may
+ * ask the user, and runs. Planning can be repeated. See routine.h. */
 #ifndef HOLDFAST_CLIENTS_ROUTINES_DRILL_H
 #define HOLDFAST_CLIENTS_ROUTINES_DRILL_H
 
 #include "clients/routines/drill_checks.h"
+#include "clients/routines/drill_client.h"
 
 struct drill {
     struct routine routine;
-    const char *name;   /* The node to drill. */
+    const char *name;   /* The node to drill. With `group`, the planning sets it to the owner. */
+    const char *group;  /* The only group to drill; NULL: all of the node. */
+    const char *target; /* Where `group` moves; NULL: to the best node. */
     uint64_t settle_ms; /* How long the groups are watched on their new nodes. */
+    const char *check_command; /* The user's judge of the data; NULL: none. */
+    /* Run that command with the four NAME=VALUE of `variables`. Returns NULL, or how it failed. */
+    const char *(*run_check)(struct drill *d, const char *const *variables);
+
     const char *about, *undo_command;
     const char *asked_node; /* The node that has answered during the planning. */
     const struct value *node;
@@ -26,7 +33,8 @@ struct drill {
     struct value groups; /* All groups, before the drill. */
     /* All resources before the drain, and after the resume. Empty if no group set is affected. */
     struct value resources_before, resources;
-    struct action drain, resume;
+    struct drill_client *clients; /* One for each group in `before`. */
+    struct action drain, resume;  /* With `group`: its two moves. */
     const char *fence_fault; /* Why the node's fence devices would fail; NULL: nothing is known. */
     struct failure_watch failures; /* Resource failures of the groups in `before`. */
     bool is_cut_short;             /* A resource failure has ended the --settle time early. */

@@ -7,8 +7,9 @@
 void failure_watch_init(struct failure_watch *w, struct arena *a, const struct value *watched,
                         const struct value *all, uint64_t index)
 {
-    *w = (struct failure_watch){watched, all, arena_alloc(a, (watched->len + 1) * sizeof *w->of),
-                                TREE_ARRAY, index - 1};
+    *w = (struct failure_watch){
+        watched,    all,       arena_alloc(a, (watched->len + 1) * sizeof *w->of),
+        TREE_ARRAY, index - 1, false};
 }
 
 static void record_request_event(struct failure_watch *w, struct arena *a,
@@ -16,9 +17,9 @@ static void record_request_event(struct failure_watch *w, struct arena *a,
 {
     bool is_of_group = field_equals(event, "object", "group");
     const char *group = value_text(event, is_of_group ? "name" : "group");
-    /* The drill itself only pauses and resumes a node, and those events have other causes. */
+    /* The events of a drain and of a failback have other causes. */
     bool is_request = field_equals(event, "cause", "requested-offline") ||
-                      field_equals(event, "cause", "requested-move") ||
+                      (field_equals(event, "cause", "requested-move") && !w->expects_moves) ||
                       field_equals(event, "cause", "requested-restart") ||
                       (is_of_group && field_equals(event, "command", "group-delete"));
 

@@ -16,6 +16,7 @@ struct failure_watch {
     struct first_failure *of;          /* One for each group in `watched`. */
     struct value requests;             /* The names of the groups that clients have acted on. */
     uint64_t index;                    /* The events up to this log index have been read. */
+    bool expects_moves;                /* The drill itself requests moves. */
 };
 
 /* Start watching the groups `watched` for failure events, from command index `index` on. */

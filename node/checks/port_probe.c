@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <netinet/ip_icmp.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
@@ -12,9 +13,15 @@
 /* This header needs struct timespec from above. */
 #include <linux/errqueue.h>
 
+#include "base/memory.h"
+#include "groupmgr/state/nodes/networks.h"
 #include "net/socket.h"
 
-struct port_probe port_probe_open(const struct ip_address *to, uint16_t port)
+constexpr unsigned PROBE_MS = 2500; /* Allows for resending a lost SYN after 1 s. */
+constexpr unsigned FIRST_POLL_MS = 20;
+constexpr unsigned POLL_MS = 200;
+
+static struct port_probe port_probe_open(const struct ip_address *to, uint16_t port)
 {
     struct addrinfo *at = socket_literal(ip_format(to).text, port);
     struct port_probe p = {port, PORT_UNKNOWN, -1};
@@ -59,7 +66,7 @@ static bool icmp_has_rejected(int fd)
             e.ee_code == ICMP_HOST_ANO || e.ee_code == ICMP_PKT_FILTERED);
 }
 
-void port_probe_poll(struct port_probe *p)
+static void port_probe_poll(struct port_probe *p)
 {
     struct pollfd answer = {.fd = p->fd, .events = POLLOUT};
     socklen_t len = sizeof(int);
@@ -77,9 +84,44 @@ void port_probe_poll(struct port_probe *p)
     close(p->fd);
 }
 
-void port_probe_close(struct port_probe *p)
+static void on_scan_closed(uv_handle_t *timer)
 {
-    if (p->state == PORT_SILENT)
-        close(p->fd);
-    p->state = PORT_UNKNOWN;
+    free(timer->data);
+}
+
+static void on_scan_timer(uv_timer_t *timer)
+{
+    struct port_scan *scan = timer->data;
+    bool is_waiting = false;
+
+    for (unsigned i = 0; i < scan->count; i++) {
+        port_probe_poll(&scan->probes[i]);
+        is_waiting |= scan->probes[i].state == PORT_SILENT;
+    }
+    if (is_waiting && !*scan->closing && uv_now(timer->loop) < scan->until_ms)
+        return;
+    scan->done(scan, scan->data);
+    for (unsigned i = 0; i < scan->count; i++)
+        if (scan->probes[i].state == PORT_SILENT)
+            close(scan->probes[i].fd);
+    uv_close((uv_handle_t *)timer, on_scan_closed);
+}
+
+struct port_scan *port_scan_start(uv_loop_t *loop, const bool *closing,
+                                  void (*done)(const struct port_scan *, void *), void *data)
+{
+    struct port_scan *scan = xmalloc(sizeof *scan);
+
+    *scan = (struct port_scan){
+        .closing = closing, .until_ms = uv_now(loop) + PROBE_MS, .done = done, .data = data};
+    uv_timer_init(loop, &scan->timer);
+    scan->timer.data = scan;
+    uv_timer_start(&scan->timer, on_scan_timer, FIRST_POLL_MS, POLL_MS);
+    return scan;
+}
+
+void port_scan_add(struct port_scan *scan, const struct ip_address *to, uint16_t port)
+{
+    if (scan->count < PORT_SCAN_PROBES_MAX)
+        scan->probes[scan->count++] = port_probe_open(to, port);
 }

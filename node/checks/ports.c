@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/format/probe_parse.h"
+#include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/nodes/networks.h"
 #include "groupmgr/state/resources/sets.h"
 #include "net/address.h"
@@ -117,6 +118,40 @@ unsigned list_client_ports(const struct resource *r, uint16_t ret[CLIENT_PORTS_M
             ret[count++] = l.items[i].number;
     }
     return count;
+}
+
+void write_defined_ports(const struct resource *r, struct sink *s)
+{
+    [[gnu::cleanup(arena_release)]] struct arena a = {};
+    const struct ports l = list_resource_ports(r, type_find(r->type), &a);
+
+    for (unsigned i = 0; i < l.count; i++) {
+        sink_map(s, 2);
+        sink_kv_uint(s, "port", l.items[i].number);
+        sink_kv_bool(s, "udp", l.items[i].is_udp);
+    }
+}
+
+const struct resource *find_floating_ip(const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (name_equal(g->resources[i]->type, ADDRESS_TYPE) &&
+            g->resources[i]->state == RESOURCE_ONLINE)
+            return g->resources[i];
+    return NULL;
+}
+
+const struct net_interface *client_interface(const struct cluster *c, const struct group *g,
+                                             uint32_t node)
+{
+    const struct resource *ip = find_floating_ip(g);
+    const struct node *n = cluster_node(c, node);
+    const struct net_interface *found = ip != NULL && n != NULL ? resource_interface(ip, n) : NULL;
+
+    for (unsigned i = 0; ip == NULL && n != NULL && i < n->interface_count; i++)
+        if (n->interfaces[i]->facts.carries_cluster)
+            found = n->interfaces[i];
+    return found != NULL && found->state == INTERFACE_UP ? found : NULL;
 }
 
 static bool port_is_in_use(const struct port *p)

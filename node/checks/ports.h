@@ -24,5 +24,13 @@ enum { CLIENT_PORTS_MAX = 4 };
 /* Get the TCP ports of `r` that a node's firewall must pass, and return their number. The published
  * ports of a container are none: the engine's own rules pass those while the container runs. */
 unsigned list_client_ports(const struct resource *r, uint16_t ret[CLIENT_PORTS_MAX]);
+/* Write an item {port, udp} for each port that a health check of `r` uses, or that it publishes. */
+void write_defined_ports(const struct resource *r, struct sink *s);
+
+/* Get the first floating IP of `g` that is Online; NULL: none. */
+const struct resource *find_floating_ip(const struct group *g);
+/* Get the working interface at which the clients of `g` would reach the node; NULL: none. */
+const struct net_interface *client_interface(const struct cluster *c, const struct group *g,
+                                             uint32_t node);
 
 #endif

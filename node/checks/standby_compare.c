@@ -20,83 +20,11 @@
 #include "resources/os/foreign_text.h"
 
 enum {
-    PROBE_MS = 2500, /* Allows for resending a lost SYN after 1 s. */
-    FIRST_POLL_MS = 20,
-    POLL_MS = 200,
     ANSWER_MS = 8000,
     REMEMBER_MS = 600000,
 };
 
 /* ---------------------------------------------------------------- probing ports */
-
-struct port_scan {
-    uv_timer_t timer;
-    const struct standby *standby;
-    struct port_probe probes[CLIENT_PORTS_MAX];
-    unsigned count;
-    uint64_t until_ms;
-    void (*done)(const struct port_scan *scan, void *data);
-    void *data;
-};
-
-static void on_scan_closed(uv_handle_t *timer)
-{
-    free(timer->data);
-}
-
-static void on_scan_timer(uv_timer_t *timer)
-{
-    struct port_scan *scan = timer->data;
-    bool is_waiting = false;
-
-    for (unsigned i = 0; i < scan->count; i++) {
-        port_probe_poll(&scan->probes[i]);
-        is_waiting |= scan->probes[i].state == PORT_SILENT;
-    }
-    if (is_waiting && !scan->standby->closing && uv_now(timer->loop) < scan->until_ms)
-        return;
-    scan->done(scan, scan->data);
-    for (unsigned i = 0; i < scan->count; i++)
-        port_probe_close(&scan->probes[i]);
-    uv_close((uv_handle_t *)timer, on_scan_closed);
-}
-
-/* The caller adds the probes. `done` is called once, later. */
-static struct port_scan *port_scan_start(const struct standby *s,
-                                         void (*done)(const struct port_scan *, void *), void *data)
-{
-    struct port_scan *scan = xmalloc(sizeof *scan);
-
-    *scan = (struct port_scan){
-        .standby = s, .until_ms = uv_now(s->config.loop) + PROBE_MS, .done = done, .data = data};
-    uv_timer_init(s->config.loop, &scan->timer);
-    scan->timer.data = scan;
-    uv_timer_start(&scan->timer, on_scan_timer, FIRST_POLL_MS, POLL_MS);
-    return scan;
-}
-
-static const struct resource *find_floating_ip(const struct group *g)
-{
-    for (unsigned i = 0; i < g->resource_count; i++)
-        if (name_equal(g->resources[i]->type, ADDRESS_TYPE) &&
-            g->resources[i]->state == RESOURCE_ONLINE)
-            return g->resources[i];
-    return NULL;
-}
-
-/* Get the working interface at which the clients of `g` would reach the node; NULL: none. */
-static const struct net_interface *client_interface(const struct cluster *c, const struct group *g,
-                                                    uint32_t node)
-{
-    const struct resource *ip = find_floating_ip(g);
-    const struct node *n = cluster_node(c, node);
-    const struct net_interface *found = ip != NULL && n != NULL ? resource_interface(ip, n) : NULL;
-
-    for (unsigned i = 0; ip == NULL && n != NULL && i < n->interface_count; i++)
-        if (n->interfaces[i]->facts.carries_cluster)
-            found = n->interfaces[i];
-    return found != NULL && found->state == INTERFACE_UP ? found : NULL;
-}
 
 static bool group_may_change_firewall(const struct group *g)
 {
@@ -227,7 +155,7 @@ void standby_serve_comparison(struct standby *s, uint32_t caller, const struct v
     }
     const struct cluster *c = replica_cluster(s->config.replica);
     struct served_comparison *k = xmalloc(sizeof *k);
-    struct port_scan *scan = port_scan_start(s, on_standby_scanned, k);
+    struct port_scan *scan = port_scan_start(s->config.loop, &s->closing, on_standby_scanned, k);
 
     *k = (struct served_comparison){.standby = s,
                                     .request = request,
@@ -238,10 +166,8 @@ void standby_serve_comparison(struct standby *s, uint32_t caller, const struct v
     if (!value_is_true(params, "ports") || !may_probe_ports(c, r, caller) ||
         port_may_be_published(r))
         return;
-    scan->count = list_client_ports(r, ports);
-    for (unsigned i = 0; i < scan->count; i++)
-        scan->probes[i] =
-            port_probe_open(&client_interface(c, r->group, caller)->facts.address, ports[i]);
+    for (unsigned i = 0, ports_count = list_client_ports(r, ports); i < ports_count; i++)
+        port_scan_add(scan, &client_interface(c, r->group, caller)->facts.address, ports[i]);
 }
 
 void standby_kill_checks_for_comparisons(struct standby *s)
@@ -346,11 +272,12 @@ static void judge_filtered_port(struct comparison *k, const struct resource *r, 
         finish_comparison(k, "");
         return;
     }
-    struct port_scan *scan = port_scan_start(k->standby, on_owner_scanned, k);
+    struct port_scan *scan =
+        port_scan_start(k->standby->config.loop, &k->standby->closing, on_owner_scanned, k);
 
-    scan->probes[scan->count++] = port_probe_open(&owners->facts.address, port);
+    port_scan_add(scan, &owners->facts.address, port);
     if (ip != NULL && ip_parse(resource_text_property(ip, "Address"), &floating))
-        scan->probes[scan->count++] = port_probe_open(&floating, port);
+        port_scan_add(scan, &floating, port);
 }
 
 static void on_owner_answer(uint32_t code, const char *, const struct value *result, void *data)

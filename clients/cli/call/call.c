@@ -99,7 +99,8 @@ static bool takes_long(const struct call *call)
     return call->begins || text_starts_with(method, "guest.") ||
            strcmp(method, "history.get") == 0 || strcmp(method, "whatif.run") == 0 ||
            strcmp(method, "fence.test") == 0 || strcmp(method, "cluster.validate") == 0 ||
-           strcmp(method, "cluster.probe") == 0 || strcmp(method, "group.propose") == 0;
+           strcmp(method, "cluster.probe") == 0 || strcmp(method, "group.propose") == 0 ||
+           strcmp(method, "group.visit") == 0;
 }
 
 /* Connect to another node if the last one could not serve the call because it is cut off, is

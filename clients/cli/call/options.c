@@ -242,6 +242,10 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                             "Take these as the unit's data directories, in place of those that "
                             "are found.",
                             WORD_FILE, false},
+    [OPTION_CHECK_COMMAND] = {"check", "COMMAND",
+                              "Run this shell command for each group, before the drill and after "
+                              "each move. It must exit with 0.",
+                              WORD_NONE, false},
     [OPTION_GUEST_VERSION] = {"version", "N", "Show version N. Default: the newest.", WORD_NONE,
                               false},
     [OPTION_NO_START] = {"no-start", NULL, "Write the configuration, but do not start holdfastd.",
@@ -272,7 +276,9 @@ static const struct {
      "Let each drain wait until the locks have ended. Without this, a lock stops the roll."},
     {OPTION_WAIT_FOR_LOCKS, "cluster drill",
      "Move a locked group when its locks have ended. Without this, it fails the drill."},
-    {OPTION_SETTLE, "cluster drill", "Watch the groups on their new nodes for TIME. Default: 10s."},
+    {OPTION_TO, "group drill", "Move the group to NODE. Default: the best node."},
+    {OPTION_SETTLE, "cluster drill,group drill",
+     "Watch the groups on their new nodes for TIME. Default: 10s."},
     {OPTION_WAIT_FOR_LOCKS, "cluster stop", "Begin only when no resource is locked."},
     {OPTION_FORCE, "cluster witness",
      "With --disk, format it even if it is not empty: its data is lost. Otherwise accept a local "
@@ -359,7 +365,7 @@ static const struct {
     {OPTION_READ, "user invite", "Grant read-only access (the default for a new user)."},
     {OPTION_YES, "cluster recover",
      "Recover without asking for the cluster's name as confirmation."},
-    {OPTION_YES, "cluster drill,cluster stop,cluster release,group delete",
+    {OPTION_YES, "cluster drill,group drill,cluster stop,cluster release,group delete",
      "Do not ask for confirmation."},
     {OPTION_YES, "cluster start", "Do not ask for confirmation if a node is down."},
     {OPTION_WAIT, "group restart", "Wait until the group is back, as the command always does."},

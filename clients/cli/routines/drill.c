@@ -1,11 +1,17 @@
-/* `cluster drill`: the prediction, the confirmation prompt and the table of results. */
+/* `cluster drill` and `group drill`: the prediction, the prompt, --check and the table of results.
+ */
 #include "clients/routines/drill.h"
+
+#include <unistd.h>
+
+#include "base/os/spawn.h"
 #include "clients/cli/call/confirm.h"
 #include "clients/cli/call/settle.h"
-#include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
 #include "clients/cli/output/predicted.h"
 #include "clients/cli/routines/routine.h"
+
+constexpr uint32_t CHECK_MS = 60000;
 
 static void print_prediction(struct cli *cli, struct drill *d)
 {
@@ -29,7 +35,10 @@ static void print_prediction(struct cli *cli, struct drill *d)
         table_print(&t, cli);
     if (!drill_warn_of_fencing(d))
         print_predicted_fencing(a, d->loss, cli->io->out);
-    disk_guards_print(a, d->loss, "\ndisk guards\n", cli->io->out);
+    VALUE_EACH (guard, value_get(d->loss, "disk_guards"))
+        VALUE_EACH (entry, value_get(guard, "cases"))
+            if (field_equals(entry, "mark", "warning"))
+                progress_print(cli, "! %s", value_text(entry, "text"));
     drill_warn_of_quorum(d);
 }
 
@@ -68,9 +77,34 @@ static void print_results(struct cli *cli, const struct value *results)
                 field_equals(g, "reason", "stayed") ? " stayed" : "", value_text(g, "text"));
 }
 
-int run_cluster_drill(struct cli *cli)
+/* The command's output goes to standard error, so that --json stays one document. */
+static const char *run_check(struct drill *d, const char *const *variables)
 {
-    struct drill d = {.name = cli->operand};
+    struct routine *r = &d->routine;
+    const char *argv[] = {"env",     variables[0], variables[1],     variables[2], variables[3],
+                          "/bin/sh", "-c",         d->check_command, nullptr};
+    struct spawn command;
+
+    spawn_start(&command, &(struct spawn_plan){.argv = argv,
+                                               .input = SPAWN_NULL,
+                                               .output = STDERR_FILENO,
+                                               .group = SPAWN_OWN_SESSION,
+                                               .parent_death_signal = SIGKILL,
+                                               .limit_ms = CHECK_MS,
+                                               .give_up_ms = SPAWN_DYING_MS});
+    while (!spawn_poll(&command, ROUTINE_POLL_MS) && routine_sleep(r, 0))
+        continue;
+    spawn_stop(&command);
+    return spawn_describe_failure(&command, r->arena);
+}
+
+int run_drill(struct cli *cli)
+{
+    struct drill d = {.name = cli->operand,
+                      .group = cli->command->operand == WORD_GROUP ? cli->operand : nullptr,
+                      .target = cli->options[OPTION_TO],
+                      .check_command = cli->options[OPTION_CHECK_COMMAND],
+                      .run_check = run_check};
     struct routine *r = &d.routine;
     bool has_both = cli_has(cli, OPTION_TIMEOUT) && cli_has(cli, OPTION_SETTLE);
     int status = parse_settle_option(cli, has_both ? cli->timeout_ms : UINT64_MAX, &d.settle_ms);

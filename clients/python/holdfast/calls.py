@@ -60,6 +60,7 @@ KINDS = {
     "group.get": Kind.READS,
     "group.create": Kind.COMMAND,
     "group.propose": Kind.READS,
+    "group.visit": Kind.READS,
     "group.delete": Kind.COMMAND,
     "group.online": Kind.COMMAND,
     "group.offline": Kind.COMMAND,
@@ -481,6 +482,9 @@ class GroupCalls(Family[Read, Changed]):
             "file": file,
             "stale": stale,
         })
+
+    def visit(self, name: str, *, stale: bool | None = None) -> Read:
+        return self._read("group.visit", {"name": name, "stale": stale})
 
     def delete(
         self,

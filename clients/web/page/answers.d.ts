@@ -82,6 +82,7 @@ declare namespace answers {
     interface DrillOptions {
         settle?: string;
         wait_for_locks?: boolean;
+        to?: string;
         unattended?: boolean;
     }
     interface DrillCancellation {

@@ -1,5 +1,5 @@
-// A drill moves the groups of a node away and back. The page follows the server's report besides
-// its request, since the drill may move the floating IP by which the page is reached.
+// A drill moves a group, or those of a node, away and back. The page follows the server's report
+// besides its request, since the drill may move the floating IP by which the page is reached.
 import { path, problemOf, request, sleep } from './api.js';
 import { duration, presentMs } from './clock.js';
 import { report } from './outcome.js';
@@ -93,6 +93,19 @@ export const drillButton = name => offer('Drill', '', {
         'Each is interrupted twice. If you cancel the drill, the node stays paused.',
     command: ['cluster drill', name],
     options: [WAIT_FOR_LOCKS],
+    costly: true,
+    begin: runDrill,
+});
+
+/** @type {(name: string) => View} */
+export const drillGroupButton = name => offer('Drill', '', {
+    target: path`/groups/${name}/drill`,
+    role: 'operate',
+    says: `Drill ${name}`,
+    means: 'The group moves to another node, is tested there as by a client, and moves back. ' +
+        'It is interrupted twice. If you cancel the drill, the group stays where it is.',
+    command: ['group drill', name],
+    options: [],
     costly: true,
     begin: runDrill,
 });

@@ -3,6 +3,7 @@ import { lasting, until } from './clock.js';
 import { openDialog } from './dialog.js';
 import { diskGuardsView } from './disk_guard.js';
 import { h } from './dom.js';
+import { drillGroupButton } from './drill.js';
 import { correctButton, groupEditButtons } from './edit_buttons.js';
 import { locksView } from './locks.js';
 import { logButton } from './logs.js';
@@ -179,6 +180,7 @@ function buttons(group) {
         rollingRestartButtons(group),
         (state === 'Online' || state === 'PartialOnline') && restartGroupButton(group.name),
         !group.set && !group.members && actionButton('Move', { method: 'group.move', params }),
+        !group.set && !group.members && state === 'Online' && drillGroupButton(group.name),
         (state !== 'Offline' || persistent === 'Online') &&
         actionButton('Stop', { method: 'group.offline', params }),
         operation && actionButton('Cancel its operation', { method: 'group.cancel', params }),

@@ -22,7 +22,7 @@ static unsigned call_timeout_ms(const struct method *m)
         "whatif.run",       "history.get",   "fence.test",
         "fence.describe",   "type.get",      "resource.logs",
         "cluster.validate", "cluster.probe", "resource.rehearse_take_over",
-        "group.propose"};
+        "group.propose",    "group.visit"};
 
     if (strncmp(m->name, "guest.", strlen("guest.")) == 0 && m->right == RIGHT_FULL)
         return m->does == READS ? SLOW_CALL_MS : GUEST_CALL_MS;

@@ -1,7 +1,7 @@
 /* The REST endpoints that run, follow and cancel a drill (clients/routines/drill.h).
  *
  * A cancel, or a client that goes away, interrupts the drill as a signal does in the command: the
- * node stays paused. But the drill of this server's own node goes on without its client, since the
+ * groups stay away. But the drill of this server's own node goes on without its client, since the
  * drill itself moves the floating IP by which the client may have come. */
 #include "clients/routines/drill.h"
 
@@ -16,7 +16,7 @@ struct drill_request {
     struct run run; /* First, since the routine's `data` points to it. */
     const struct routine_program *usual;
     struct last_drill *last;
-    const char *node;
+    const struct drill *drill;
     uint64_t begun_ms; /* In ms since 1970. */
     bool needs_client;
 };
@@ -26,7 +26,7 @@ static const struct value *describe_progress(const struct drill_request *q, stru
     const struct value *lines = &q->run.lines;
 
     return tree_merge(a, NULL,
-                      TREE_OF(TREE_PAIR("node", tree_text(q->node)),
+                      TREE_OF(TREE_PAIR("node", tree_text(q->drill->name)),
                               TREE_PAIR("outcome", tree_text("running")),
                               TREE_PAIR("begun_ms", tree_uint(q->begun_ms)),
                               TREE_PAIR("text", lines->len > 0 ? lines->items[lines->len - 1]
@@ -87,7 +87,7 @@ static void run_and_publish(struct drill_request *q, struct drill *d, uint64_t r
     q->begun_ms = clock_wall_ms();
     if (!http_try_begin_long_poll(x))
         return;
-    if (!last_drill_begin(q->last, q->node, request_id, describe_progress(q, routine->arena))) {
+    if (!last_drill_begin(q->last, d->about, request_id, describe_progress(q, routine->arena))) {
         http_problem(x, 409, ERROR_INVALID_STATE,
                      "the drill has not begun: this server runs another drill");
         return;
@@ -104,13 +104,21 @@ static void run_and_publish(struct drill_request *q, struct drill *d, uint64_t r
     rest_send_routine_result(routine, result);
 }
 
+static bool is_of_group(const struct rest *r)
+{
+    return text_starts_with(r->endpoint->path, "/groups/");
+}
+
 void rest_run_drill(struct rest *r)
 {
-    struct drill d = {.name = value_text(&r->params, "name")};
-    struct drill_request q = {.last = r->x->web->last_drill, .node = d.name};
+    const char *name = value_text(&r->params, "name");
+    struct drill d = {.name = name,
+                      .group = is_of_group(r) ? name : nullptr,
+                      .target = value_text_or(r->body, "to", NAME_BYTES_MAX, nullptr)};
+    struct drill_request q = {.last = r->x->web->last_drill, .drill = &d};
     uint64_t request_id = rest_derive_idempotency_id(r, r->endpoint->id);
 
-    /* A limited operator passes the endpoint's check, but may not pause a node. */
+    /* A limited operator passes the endpoint's check, but may not run a drill. */
     if (!rest_init_routine(&q.run, r, &d.routine) ||
         !rest_read_duration(r, r->body, "settle", SETTLE_DEFAULT_MS, &d.settle_ms) ||
         (!q.run.is_dry && !login_require_role(r->x, ROLE_OPERATE)))
@@ -136,16 +144,17 @@ void rest_run_drill(struct rest *r)
 
 static void send_last_drill(struct rest *r, bool cancels)
 {
-    const char *node = value_text(&r->params, "name");
+    const char *about = arena_printf(r->arena, "%s %s", is_of_group(r) ? "group" : "node",
+                                     value_text(&r->params, "name"));
     [[gnu::cleanup(bytes_release)]] struct bytes report = BYTES_INIT;
 
-    if (last_drill_read(r->x->web->last_drill, node, cancels, &report))
+    if (last_drill_read(r->x->web->last_drill, about, cancels, &report))
         http_answer_bytes(r->x, 200, "application/json", &report);
     else
         http_problem(r->x, 404, ERROR_NOT_FOUND,
                      "this server has no drill of %.200s: it keeps only the last drill that it has "
                      "run itself",
-                     node);
+                     about);
 }
 
 void rest_read_drill(struct rest *r)

@@ -9,7 +9,7 @@
 
 struct last_drill {
     pthread_mutex_t lock; /* Guards all other members. */
-    char *node;           /* NULL: no drill has begun. */
+    char *about;          /* NULL: no drill has begun. */
     uint64_t id;
     bool runs, is_cancelled;
     struct bytes report;
@@ -27,7 +27,7 @@ void last_drill_free(struct last_drill *l)
 {
     pthread_mutex_destroy(&l->lock);
     bytes_release(&l->report);
-    free(l->node);
+    free(l->about);
     free(l);
 }
 
@@ -45,14 +45,14 @@ bool last_drill_is_of_request(struct last_drill *l, uint64_t id)
     return matches;
 }
 
-bool last_drill_begin(struct last_drill *l, const char *node, uint64_t id,
+bool last_drill_begin(struct last_drill *l, const char *about, uint64_t id,
                       const struct value *report)
 {
     pthread_mutex_lock(&l->lock);
     bool is_free = !l->runs;
     if (is_free) {
-        free(l->node);
-        l->node = xstrdup(node);
+        free(l->about);
+        l->about = xstrdup(about);
         l->id = id;
         l->runs = true;
         l->is_cancelled = false;
@@ -78,10 +78,10 @@ bool last_drill_is_cancelled(struct last_drill *l)
     return is_cancelled;
 }
 
-bool last_drill_read(struct last_drill *l, const char *node, bool cancels, struct bytes *out)
+bool last_drill_read(struct last_drill *l, const char *about, bool cancels, struct bytes *out)
 {
     pthread_mutex_lock(&l->lock);
-    bool matches = l->node != NULL && name_equal(l->node, node);
+    bool matches = l->about != NULL && name_equal(l->about, about);
     if (matches) {
         l->is_cancelled |= cancels;
         bytes_append(out, l->report.data, l->report.len);

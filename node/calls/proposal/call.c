@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "groupmgr/state/nodes/networks.h"
 #include "net/message.h"
+#include "node/calls/handlers.h"
 #include "node/calls/proposal/view.h"
 #include "node/calls/server/deferred.h"
 #include "node/calls/server/server.h"
@@ -20,15 +21,11 @@ enum { DISCOVERIES_MAX = 4, POLL_MS = 20, CONNECT_MS = 5000, ANSWER_MS = DISCOVE
 
 /* ------------------------------------------------------- looking at this node */
 
-/* Gets what was found, or else NULL and why. All is borrowed. The code is never a transient one,
- * since a client would then ask another node, which looks at another machine. */
-typedef void discovery_done(uint32_t code, const char *why, const struct value *found, void *data);
-
 struct discovery {
     struct api *api;
     struct subprocess *process;
     struct bytes input, output;
-    discovery_done *done;
+    rpc_done done;
     void *data;
     struct discovery *prev, *next;
 };
@@ -71,34 +68,29 @@ static void on_discovery_exit(int end, void *data)
     free(d);
 }
 
-/* `done` is called once, perhaps from inside. */
-static void discover_here(struct api *api, const struct value *params, const char *storage,
-                          discovery_done *done, void *data)
+void discovery_run(struct api *api, const char *verb, struct message *input, rpc_done done,
+                   void *data)
 {
     struct discovery *d;
     unsigned count;
 
     DL_COUNT(api->discoveries, d, count);
     if (api->closing || count >= DISCOVERIES_MAX) {
+        message_release(input);
         done(ERROR_BUSY, "the node is stopping, or is looking at other services. Try again", NULL,
              data);
         return;
     }
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    struct message input;
-    struct sink *s = message_begin_map(&input);
 
-    sink_kv_str(s, "dir", arena_printf(&a, "%s/" OBSERVED_DIRECTORY, api->config.file->data_dir));
-    write_question(params, storage, s);
-    write_devices(api_cluster(api), s);
     d = xcalloc(1, sizeof *d);
     *d = (struct discovery){
-        .api = api, .input = message_take_bytes(&input), .done = done, .data = data};
+        .api = api, .input = message_take_bytes(input), .done = done, .data = data};
     DL_APPEND(api->discoveries, d);
     subprocess_start(
         api->config.loop,
         &(struct subprocess_plan){.args = (char *[]){arena_strdup(&a, api->config.file->monitor),
-                                                     (char[]){DISCOVERY_VERB}, NULL},
+                                                     arena_strdup(&a, verb), NULL},
                                   .input = &d->input,
                                   .timeout_ms = DISCOVERY_MS,
                                   .output = &d->output,
@@ -108,27 +100,28 @@ static void discover_here(struct api *api, const struct value *params, const cha
         &d->process);
 }
 
+static void discover_here(struct api *api, const struct value *params, const char *storage,
+                          rpc_done done, void *data)
+{
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
+    struct message input;
+    struct sink *s = message_begin_map(&input);
+
+    sink_kv_str(s, "dir", arena_printf(&a, "%s/" OBSERVED_DIRECTORY, api->config.file->data_dir));
+    write_question(params, storage, s);
+    write_devices(api_cluster(api), s);
+    discovery_run(api, DISCOVERY_VERB, &input, done, data);
+}
+
 void discoveries_close(struct api *a)
 {
     for (const struct discovery *d = a->discoveries; d != NULL; d = d->next)
         subprocess_abandon(d->process);
 }
 
-static void reply_to_peer(uint32_t code, const char *why, const struct value *found, void *rpc)
-{
-    struct message result;
-
-    if (code != 0) {
-        rpc_reply_error(rpc, code, why);
-        return;
-    }
-    sink_value(message_begin(&result), found);
-    message_reply(rpc, &result);
-}
-
 void proposal_serve_peer(const struct request *r)
 {
-    discover_here(r->api, r->params, value_text(r->params, "storage"), reply_to_peer, r->rpc);
+    discover_here(r->api, r->params, value_text(r->params, "storage"), reply_forwarded, r->rpc);
 }
 
 /* ------------------------------------------------------------ the client's call */

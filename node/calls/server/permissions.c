@@ -95,8 +95,9 @@ static enum object_kind get_operated_object(const struct method *m)
 {
     if (m->right != RIGHT_OPERATE)
         return 0;
-    /* The only such call that changes nothing reads the log of a resource. */
-    return m->does == READS ? OBJECT_RESOURCE : limited_operator_object(m->command);
+    if (m->does == READS) /* A drill asks for more than the operation of one group. */
+        return strcmp(m->name, "resource.logs") == 0 ? OBJECT_RESOURCE : 0;
+    return limited_operator_object(m->command);
 }
 
 /* Check only the object that the call names. The state machine checks that again, and also the

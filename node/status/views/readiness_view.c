@@ -12,8 +12,8 @@
 #include "node/status/warnings/reservations.h"
 
 static const char beyond_checks[] =
-    "No check starts a service. So none sees a backend that rejects another node, or a file that "
-    "the service reads only later: `holdfast cluster drill` shows those.";
+    "No check starts a service: `holdfast cluster drill` does. Only its --check can show a backend "
+    "that rejects another node, or a file that the service reads only for a request.";
 
 static bool group_is_in_scope(const struct group *g, const struct group *only)
 {

@@ -94,7 +94,8 @@ static const char *describe_disk_problem(const struct finder *f, enum problem pr
                             s, names, attention_format_names(f, &all->nodes));
     if (problem == UNTESTED)
         return arena_printf(f->a,
-                            "the reservation of resource%s %s has not been tested, and does not "
+                            "the reservation of resource%s %s has not been tested against a second "
+                            "writer, which no drill does. It does not "
                             "separate virtual machines that share their host's SCSI initiator",
                             s, names);
     const char *subject =

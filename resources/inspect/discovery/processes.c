@@ -100,7 +100,7 @@ static void note_start_time(struct subject *s, pid_t pid)
 
     if (!process_stat(pid, &stat))
         return;
-    uint64_t started_ms = clock_wall_ms() - clock_boot_ms() +
+    uint64_t started_ms = clock_wall_ms() - clock_slewed_ms() +
                           stat.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK);
 
     if (s->started_ms == 0 || started_ms < s->started_ms)

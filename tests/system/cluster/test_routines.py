@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 from fence_devices import make_devices
 from harness import BIN, Client, Cluster, wait_for
+from ports import free_ports
 
 
 class Operator:
@@ -247,6 +248,42 @@ def test_a_drill_does_not_judge_a_group_that_its_team_stops(op: Operator, tmp_pa
     assert {g["name"]: g["reason"] for g in json.loads(printed)["groups"]} == {
         "shop": "not-judged", "web": "passed"}
     assert op.running() == {"web-r": "n1", "gated": "n1"}
+
+
+def test_the_drill_of_a_group_moves_only_it_and_asks_the_check(op: Operator) -> None:
+    op.group("web")
+    op.group("bystander")
+    drill, index = "group drill web --to n2 --yes --settle 0 --check", op.index()
+    assert "the check exited with status 1. Nothing was" in op.run(f"{drill} false", 1).stderr
+    assert not op.became("Offline", index)
+    done = op.run(f"{drill} 'echo $HOLDFAST_DRILL_STAGE $HOLDFAST_DRILL_GROUP "
+                  "$HOLDFAST_DRILL_OWNER'")
+    assert done.stderr.splitlines() == ["before web n1", "away web n2", "back web n1"]
+    web, = op.json(f"{drill} 'test $HOLDFAST_DRILL_OWNER = n1'", 1)["groups"]
+    assert (web["reason"], web["now"]["owner"]) == ("check-failed", "n1")
+    assert op.became("Offline", index) == ["web-r"] * 4
+
+
+def test_the_drill_of_a_group_fails_if_it_cannot_move(op: Operator) -> None:
+    op.group("homesick", settings="CannotOnlineOn=n2 CannotOnlineOn=n3")
+    op.group("locked", settings="Locked=1")
+    op.primary("n1")
+    assert "! group homesick stayed: " in op.run("group drill homesick --yes", 1).stdout
+    assert "has not begun" in op.run("group drill locked --yes", 1).stderr
+    assert "the copies of a set do not move" in op.run("group drill db --yes", 1).stderr
+    op.run("group drill writer --yes --settle 0")
+    assert {op.running()[name] for name in ("homesick-r", "locked-r", "role")} == {"n1"}
+
+
+def test_a_drill_fails_a_service_that_listens_elsewhere_on_its_new_node(op: Operator) -> None:
+    usual, other = free_ports(2)
+    op.run("group create shop --preferred n1,n2")
+    port = f"$([ $HOLDFAST_NODE = n1 ] && echo {usual} || echo {other})"
+    op.run(f"resource create shop/app --type process 'ReadyCommand=ss -Htln | grep :{port}' "
+           f"'CommandLine=exec /usr/bin/python3 -m http.server -b 127.0.0.1 {port}'")
+    op.run("group online shop --node n1 --wait")
+    assert (f"! group shop: on n2, TCP port {usual} did not answer n1: the service does not listen"
+            in op.run("cluster drill n1 --yes --settle 0", 1).stdout)
 
 
 def test_a_drill_waits_for_a_lock_if_asked(op: Operator) -> None:

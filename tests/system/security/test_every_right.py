@@ -32,7 +32,7 @@ LOWEST = {
     "limited": """group.online group.offline group.move group.cancel resource.logs resource.online
         resource.offline resource.restart resource.run resource.maintenance resource.lock
         resource.unlock""",
-    "operate": "cluster.maintenance node.pause node.resume",
+    "operate": "cluster.maintenance node.pause node.resume group.visit",
     "full": """cluster.validate cluster.probe cluster.set cluster.management cluster.update_level
         cluster.secure access.grant access.deny access.undeny access.remove token.create node.evict
         node.rekey node.set fence.create fence.delete fence.describe fence.level fence.node
@@ -47,7 +47,7 @@ LOWEST = {
     "no client": """cluster.survey cluster.recover witness.poll attribute.view identity.assume
         raft.connect peer.hello peer.join peer.found peer.preview peer.mark peer.propose
         peer.barrier peer.ended peer.trouble peer.log peer.agent peer.predict_guard peer.disk_step
-        peer.take_over peer.discover
+        peer.take_over peer.discover peer.visit peer.usage
         peer.type peer.watchdog peer.witness peer.rekey peer.output peer.report peer.control
         peer.unmanaged peer.compare peer.clock peer.validate peer.fence_turn peer.connections
         peer.move_check peer.running_xml peer.specification peer.readiness

@@ -172,6 +172,14 @@ def test_a_drill_reports_as_the_command_does(cluster: WebCluster, api: Described
     assert without_times(printed).items() <= without_times(report).items()
 
 
+def test_the_drill_of_a_group_runs_no_command(api: Described) -> None:
+    drill = "/groups/shop/drill"
+    api("POST", drill, {**QUICK, "check": "true"}, status=400)
+    report = api("POST", drill, {**QUICK, "to": "n3"}).json
+    assert (report["groups"][0]["away"]["owner"], owner(api), paused(api)) == ("n3", "n2", [])
+    assert api.get(drill) == api("POST", f"{drill}/cancel").json == report
+
+
 def test_an_interrupted_drill_leaves_the_node_paused(api: Described, web: Web) -> None:
     def check_and_undo() -> None:
         wait_for(lambda: outcome_of_drill(web) == "interrupted")

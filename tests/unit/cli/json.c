@@ -141,9 +141,8 @@ Test(json, every_command_is_covered_here)
         /* This one writes a file: tests/system/security/test_report.py. */
         found = found || strcmp(commands[i].noun, "report") == 0;
         /* These follow a real cluster through several steps: test_routines.py. */
-        found = found || commands[i].run == run_cluster_drill ||
-                commands[i].run == run_cluster_stop || commands[i].run == run_cluster_start ||
-                commands[i].run == run_group_restart;
+        found = found || commands[i].run == run_drill || commands[i].run == run_cluster_stop ||
+                commands[i].run == run_cluster_start || commands[i].run == run_group_restart;
         /* So do these: test_adopt.py. */
         found =
             found || commands[i].run == run_cluster_release || commands[i].run == run_cluster_adopt;
