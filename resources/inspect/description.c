@@ -63,6 +63,8 @@ static const struct field owner_fields[] = {
     FIELD(described_owner, name),      FIELD(described_owner, is_group), FIELD(described_owner, id),
     FIELD(described_owner, is_needed), FIELD(described_owner, storage),
 };
+static const struct field needless_fields[] = {FIELD(needless_path, path),
+                                               FIELD(needless_path, use)};
 
 struct table {
     const char *key;
@@ -77,6 +79,7 @@ static const struct table paths = TABLE("paths", path_fields, described_path);
 static const struct table ports = TABLE("ports", port_fields, described_port);
 static const struct table hosts = TABLE("hosts", host_fields, described_host);
 static const struct table file_owners = TABLE("file_owners", owner_fields, described_owner);
+static const struct table needless = TABLE("needless", needless_fields, needless_path);
 
 struct path_facts path_facts_unknown(void)
 {
@@ -160,12 +163,15 @@ void description_encode(const struct description *d, struct bytes *out)
     sink_map_begin(&m.sink);
     sink_kv_uint(&m.sink, "format", FORMAT);
     sink_kv_uint(&m.sink, "taken_ms", d->taken_ms);
+    sink_kv_uint(&m.sink, "run", d->run);
     sink_kv_str(&m.sink, "gap", d->gap);
+    sink_kv_str(&m.sink, "group", d->group);
     encode_table(&m.sink, &accounts, d->accounts, d->account_count);
     encode_table(&m.sink, &paths, d->paths, d->path_count);
     encode_table(&m.sink, &ports, d->ports, d->port_count);
     encode_table(&m.sink, &hosts, d->hosts, d->host_count);
     encode_table(&m.sink, &file_owners, d->file_owners, d->file_owner_count);
+    encode_table(&m.sink, &needless, d->needless, d->needless_count);
     sink_end(&m.sink);
 }
 
@@ -220,15 +226,18 @@ bool description_decode(const void *data, size_t len, struct arena *a, struct de
     if (len == 0 || msgpack_read(data, len, a, &map) != 0 || value_number(map, "format") != FORMAT)
         return false;
     struct description d = {.taken_ms = value_number(map, "taken_ms"),
-                            .gap = value_text(map, "gap")};
+                            .run = value_number(map, "run"),
+                            .gap = value_text(map, "gap"),
+                            .group = value_text(map, "group")};
 
     d.accounts = decode_table(map, &accounts, a, &d.account_count);
     d.paths = decode_table(map, &paths, a, &d.path_count);
     d.ports = decode_table(map, &ports, a, &d.port_count);
     d.hosts = decode_table(map, &hosts, a, &d.host_count);
     d.file_owners = decode_table(map, &file_owners, a, &d.file_owner_count);
+    d.needless = decode_table(map, &needless, a, &d.needless_count);
     if (d.accounts == NULL || d.paths == NULL || d.ports == NULL || d.hosts == NULL ||
-        d.file_owners == NULL)
+        d.file_owners == NULL || d.needless == NULL)
         return false;
     for (const struct described_path *p = d.paths; p < d.paths + d.path_count; p++)
         if (p->path[0] != '/' || strlen(p->path) >= PATH_MAX || p->account >= d.account_count)

@@ -72,6 +72,7 @@ enum path_use {
     USE_CODE = 1 << 7,          /* The file is run, or mapped as a library. */
     USE_COMPILED = 1 << 8,      /* The file is made from the one that lacks its suffix. */
     USE_BY_SCRIPT = 1 << 9,     /* With USE_PREPARED: the start may leave one that exists as is. */
+    USE_SPARED = 1 << 10,       /* With USE_UNSURE: a start has succeeded without access to it. */
 };
 
 struct described_path {
@@ -123,15 +124,24 @@ struct described_host {
     uint64_t addresses; /* A hash of what /etc/hosts has for it; 0: nothing. */
 };
 
+/* A path that the service does not need of a node. With USE_PREPARED, the service or its group
+ * provides it to others. Any other `use` is what a start has shown, and outlasts the run. */
+struct needless_path {
+    const char *path;
+    uint32_t use;
+};
+
 struct description {
     uint64_t taken_ms;
-    const char *gap;
+    uint64_t run; /* As in the record; 0: there is none. */
+    const char *gap, *group;
     struct described_account *accounts;
     struct described_path *paths; /* Sorted by path. */
     struct described_port *ports;
     struct described_host *hosts;
     struct described_owner *file_owners;
-    uint32_t account_count, path_count, port_count, host_count, file_owner_count;
+    struct needless_path *needless;
+    uint32_t account_count, path_count, port_count, host_count, file_owner_count, needless_count;
 };
 
 /* Get facts about which nothing is known. */

@@ -4,9 +4,11 @@
 
 #include <dirent.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "resources/inspect/places.h"
 
@@ -19,6 +21,9 @@ enum {
     SERVED_DEPTH_MAX = 3,
     LINK_SEARCHES_MAX = 200,
     HOSTS_MAX = 32,
+    NEEDLESS_MAX = 512,
+    LATE_SOCKET_MS = 60000,
+    RECENT_START_MS = 600000,
 };
 
 struct builder {
@@ -108,6 +113,14 @@ static bool is_in_working_area(const struct builder *b, const struct found_path 
         if (has_use(b, up, RECORD_WRITE | RECORD_WORKS_IN))
             return true;
     return service_view_is_managed(b->v, f->path);
+}
+
+/* The socket of another server is older than the start, or was made long after it. */
+static bool is_own_socket(const struct builder *b, const struct found_path *f)
+{
+    return is_in_working_area(b, f) ||
+           (is_new(b, f) &&
+            f->born_ms < MAX(b->v->started_ms, b->v->record->taken_ms) + LATE_SOCKET_MS);
 }
 
 /* Return whether `f` is an empty directory that the service may have made in an earlier run. */
@@ -638,8 +651,8 @@ static void add_mention(struct builder *b, const struct mention *m)
         return;
     else if (f->kind == PATH_FILE && !place_is_log(f->path) && !place_is_process_marker(f->path))
         add_named_file(b, f, use, account);
-    else if (f->kind == PATH_SPECIAL && f->born_ms != 0 && !is_new(b, f) && use == 0)
-        add(b, /* The socket of another server, which was there before the start. */
+    else if (f->kind == PATH_SPECIAL && f->born_ms != 0 && !is_own_socket(b, f) && use == 0)
+        add(b,
             (struct described_path){
                 .path = f->path, .use = USE_UNSURE | USE_NAMED, .account = account},
             W_OK);
@@ -724,6 +737,61 @@ static void describe_hosts(const struct service_view *v, struct description *d)
     }
 }
 
+/* ------------------------------------------------------------------ needless paths */
+
+static void add_needless(struct description *d, const char *path, uint32_t use)
+{
+    for (uint32_t i = 0; i < d->needless_count; i++)
+        if (strcmp(d->needless[i].path, path) == 0)
+            return;
+    if (d->needless_count < NEEDLESS_MAX)
+        d->needless[d->needless_count++] = (struct needless_path){path, use};
+}
+
+/* The service has started here, so it can do without what this node lacked of `previous`. It may
+ * still serve worse for that, so only what it has made itself is not even a notice. */
+static void learn_from_start(const struct builder *b, const struct description *previous,
+                             struct description *d)
+{
+    const struct description own = inspect_standby(b->v->in, previous);
+
+    for (uint32_t i = 0; i < own.path_count; i++) {
+        const struct described_path *p = &previous->paths[i];
+        const struct path_facts *here = &own.paths[i].facts;
+        bool is_missing = here->kind == PATH_MISSING;
+
+        if (p->role == ROLE_ABSENT || (p->use & USE_PREPARED) != 0 ||
+            (p->role == ROLE_OUTPUT_FILE && is_missing))
+            continue;
+        if (is_missing || (p->facts.allowed & ~here->allowed) != 0)
+            add_needless(d, p->path, USE_UNSURE | USE_SPARED);
+        else if (p->role != ROLE_OUTPUT_FILE && is_new(b, look_up(b, p->path)))
+            add_needless(d, p->path, USE_UNSURE | USE_CREATED);
+    }
+}
+
+/* Only the first look at a run shows what its start has found. Later changes are an operator's. */
+static void describe_needless(const struct builder *b, const struct description *previous,
+                              struct description *d)
+{
+    d->needless = arena_alloc(b->a, NEEDLESS_MAX * sizeof *d->needless);
+    VALUE_EACH (mount, value_get(b->v->request, "mounts"))
+        if (mount->type == VALUE_STR)
+            add_needless(d, mount->str, USE_PREPARED);
+    for (const struct named *n = b->named; n < b->named + b->named_count; n++)
+        if (n->found->kind == PATH_SPECIAL && is_own_socket(b, n->found))
+            add_needless(d, n->found->path, USE_PREPARED);
+    if (previous->run != 0 && d->run != previous->run &&
+        clock_wall_ms() < b->v->started_ms + RECENT_START_MS)
+        learn_from_start(b, previous, d);
+    for (uint32_t i = 0; i < previous->needless_count; i++)
+        if (previous->needless[i].use != USE_PREPARED)
+            add_needless(d, previous->needless[i].path, previous->needless[i].use);
+    for (const struct needless_path *n = d->needless; n < d->needless + d->needless_count; n++)
+        for (struct described_path *p = d->paths; p < d->paths + d->path_count; p++)
+            p->use |= strcmp(p->path, n->path) == 0 ? n->use : 0;
+}
+
 /* ------------------------------------------------------------------ the whole */
 
 static int compare_subjects(const struct described_path *x, const struct described_path *y)
@@ -799,11 +867,14 @@ static void note_emptiness(const struct builder *b, struct described_path *p)
         p->facts.traits |= TRAIT_EMPTY;
 }
 
-struct description specification_build(const struct service_view *v)
+struct description specification_build(const struct service_view *v,
+                                       const struct description *previous)
 {
     struct builder b = {.v = v, .a = v->in->a};
     struct description d = {.taken_ms = v->record->taken_ms,
+                            .run = v->record->run,
                             .gap = v->record->gap,
+                            .group = value_text(v->request, "group"),
                             .accounts = v->accounts,
                             .account_count = v->account_count};
 
@@ -830,6 +901,7 @@ struct description specification_build(const struct service_view *v)
         note_loader_cache(v, &d.paths[i]);
         note_emptiness(&b, &d.paths[i]);
     }
+    describe_needless(&b, previous, &d);
     describe_ports(v, &d);
     describe_hosts(v, &d);
     return d;

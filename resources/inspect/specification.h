@@ -4,8 +4,10 @@
 
 #include "resources/inspect/service_view.h"
 
-/* The description lives in the inspector's arena. It is the same as long as the record, and the
- * facts that are compared, stay the same. */
-struct description specification_build(const struct service_view *v);
+/* `previous` is the last specification that this node had, from any owner, or is empty. The result
+ * lives in the inspector's arena. It is the same as long as the record, and the facts that are
+ * compared, stay the same. */
+struct description specification_build(const struct service_view *v,
+                                       const struct description *previous);
 
 #endif

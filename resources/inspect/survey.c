@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -10,6 +11,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/format/sanitize.h"
+#include "base/format/shell_quote.h"
 #include "base/mount_options.h"
 #include "net/message.h"
 #include "resources/driver/standby_question.h"
@@ -26,6 +28,8 @@ struct survey {
     struct acceptance accepted;
     struct findings findings;
     struct sink *answer;
+    /* Once it was needed: each path that a group provides, then that group, and at last "". */
+    struct bytes provided;
 };
 
 static const char *own_file(const struct survey *s, const char *suffix)
@@ -108,11 +112,22 @@ static void encode_within_limit(struct description *d, struct bytes *out)
 }
 
 /* A stored specification that a crash has damaged gets another digest, and is then replaced. */
-static void read_specification(const struct survey *s, struct bytes *out)
+static void read_specification(const char *path, struct bytes *out)
 {
-    if (!file_load(own_file(s, "specification"), O_NOFOLLOW | O_NOATIME, SPECIFICATION_BYTES_MAX,
-                   out))
+    if (!file_load(path, O_NOFOLLOW | O_NOATIME, SPECIFICATION_BYTES_MAX, out))
         bytes_clear(out);
+}
+
+/* The result is empty if the file is missing or damaged. */
+static struct description decode_stored(const char *path, struct arena *a)
+{
+    [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
+    struct description d = {};
+
+    read_specification(path, &encoded);
+    description_decode(encoded.data, encoded.len, a, &d);
+    d.group = arena_strdup(a, d.group != nullptr ? d.group : "");
+    return d;
 }
 
 static void store_specification(const struct survey *s, const uint8_t *given, size_t len)
@@ -120,7 +135,7 @@ static void store_specification(const struct survey *s, const uint8_t *given, si
     const char *path = own_file(s, "specification");
     [[gnu::cleanup(bytes_release)]] struct bytes stored = BYTES_INIT;
 
-    read_specification(s, &stored);
+    read_specification(path, &stored);
     /* On a full disk the file is not replaced, and the old one must not pass for the new. */
     if ((len != stored.len || memcmp(given, stored.data, len) != 0) &&
         !file_replace(path, given, len,
@@ -169,7 +184,8 @@ static void describe_resource(struct survey *s)
         return;
     }
     const struct service_view view = service_view_build(&s->in, s->dir, s->request, &record);
-    struct description d = specification_build(&view);
+    const struct description previous = decode_stored(own_file(s, "specification"), s->in.a);
+    struct description d = specification_build(&view, &previous);
 
     if (value_get(s->request, "volumes") == NULL) /* A container has accounts of its own. */
         storage_owners_describe(&view, s->dir, &d);
@@ -190,11 +206,58 @@ static void load_specification(const struct survey *s, struct bytes *out)
 
     if (!value_get_bin(s->request, "specification", &given, &len) || len == 0 ||
         len > SPECIFICATION_BYTES_MAX) {
-        read_specification(s, out);
+        read_specification(own_file(s, "specification"), out);
         return;
     }
     store_specification(s, given, len);
     bytes_append(out, given, len);
+}
+
+/* Get the group that provides `path` on whichever node it runs; NULL if there is none. */
+static const char *find_provider(struct survey *s, const char *path)
+{
+    glob_t files;
+
+    if (s->provided.len == 0 &&
+        glob(arena_printf(s->in.a, "%s/*.specification", s->dir), 0, nullptr, &files) == 0) {
+        for (size_t i = 0; i < files.gl_pathc; i++) {
+            [[gnu::cleanup(arena_release)]] struct arena a = {};
+            const struct description d = decode_stored(files.gl_pathv[i], &a);
+
+            for (const struct needless_path *n = d.needless; n < d.needless + d.needless_count; n++)
+                if (n->use == USE_PREPARED)
+                    bytes_printf(&s->provided, "%s%c%s%c", n->path, 0, d.group, 0);
+        }
+        bytes_append(&s->provided, "", 1);
+        globfree(&files);
+    }
+    for (const char *at = (char *)s->provided.data, *group; at != nullptr && *at != '\0';
+         at = strchr(group, '\0') + 1) {
+        group = strchr(at, '\0') + 1;
+        if (path_is_within(path, at))
+            return group;
+    }
+    return nullptr;
+}
+
+/* No change to a standby gives it the socket or the file system of a group. */
+static void blame_providers(struct survey *s)
+{
+    for (struct finding **link = &s->findings.first, *f; (f = *link) != nullptr;) {
+        const char *group = f->path[0] != '\0' ? find_provider(s, f->path) : nullptr;
+
+        if (group != nullptr && strcmp(group, value_text(s->request, "group")) == 0) {
+            *link = f->next;
+            continue;
+        }
+        link = &f->next;
+        if (group == nullptr)
+            continue;
+        f->path = "";
+        f->remedy =
+            arena_printf(s->in.a, "group %s provides it, so run `holdfast resource move %s`", group,
+                         shell_operand_with(value_text(s->request, "name"), "--to", group).text);
+    }
 }
 
 static void compare_resource(struct survey *s)
@@ -208,6 +271,7 @@ static void compare_resource(struct survey *s)
 
         verdicts_find(&owners, &own, value_text_or(s->request, "owner", 255, "the owner"),
                       &s->accepted, &s->findings);
+        blame_providers(s);
         write_extent(s, &own, digest_specification(&encoded));
     } else {
         write_extent(s, &(struct description){.gap = "the owner has not described the service"}, 0);
@@ -284,6 +348,7 @@ static int survey_all(void (*survey)(struct survey *))
     }
     path_lookup_free(s.in.lookup);
     bytes_release(&s.in.loader_cache);
+    bytes_release(&s.provided);
     local_ports_release(&ports);
     free(dir);
     return 0;

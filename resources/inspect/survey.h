@@ -7,7 +7,7 @@
  *   key        a number that is equal on all nodes of the cluster; it salts the hashes
  *   keep       optional: delete the files in `dir` of all resources but those with these ids
  *   resources  an array of maps:
- *     id, type, owner     the resource, and the name of its group's owner
+ *     id, name, type, group, owner      the resource, its group, and the group's owner
  *     mounts, has_maker, follows_group  as in resources/driver/standby_question.h
  *     may_differ, may_be_missing        the paths that an operator has accepted
  *     floating_addresses  the addresses that move with a group

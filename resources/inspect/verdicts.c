@@ -269,13 +269,12 @@ static enum finding_kind weigh_absence(const struct comparison *c, const struct 
     if (p->is_settled || p->here->kind != PATH_MISSING || !is_present(p->there) ||
         p->subject->role == ROLE_OUTPUT_FILE)
         return FINDING_KIND_COUNT;
-    if (p->subject->role == ROLE_INPUT && has_use(p, USE_CREATED) && has_use(p, USE_UNSURE))
+    if (has_use(p, USE_CREATED) && has_use(p, USE_UNSURE))
         return FINDING_KIND_COUNT;
     if (p->subject->role == ROLE_OUTPUT_DIRECTORY) {
         bool may_create = (p->here->allowed & W_OK) != 0;
 
-        if (has_use(p, USE_PREPARED) ||
-            (has_use(p, USE_CREATED) && (may_create || has_use(p, USE_UNSURE))))
+        if (has_use(p, USE_PREPARED) || (has_use(p, USE_CREATED) && may_create))
             return FINDING_KIND_COUNT;
         kind = may_create && !has_use(p, USE_NAMED) ? FINDING_DIFFERS : kind;
     }
@@ -437,7 +436,7 @@ static void judge_access(struct comparison *c, struct pair *p)
     if (p->subject->role == ROLE_LINK || p->subject->role == ROLE_ABSENT ||
         (!is_present(p->here) && p->subject->role != ROLE_OUTPUT_DIRECTORY))
         return;
-    if (has_use(p, USE_BY_SCRIPT) && (gained & TRAIT_READ_ONLY) == 0)
+    if (has_use(p, USE_SPARED) || (has_use(p, USE_BY_SCRIPT) && (gained & TRAIT_READ_ONLY) == 0))
         kind = FINDING_DIFFERS; /* The script may also correct the permissions. */
     if ((gained & TRAIT_READ_ONLY) != 0 && ((lost & W_OK) != 0 || has_use(p, USE_PREPARED))) {
         if (p->subject->role != ROLE_OUTPUT_FILE)

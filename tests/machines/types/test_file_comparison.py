@@ -47,9 +47,9 @@ class Pair:
         self.owner.sh(script)
         self.standby.sh(script)
 
-    def record(self, paths, account=NOBODY, ports=(), started_ms=None):
+    def record(self, paths, account=NOBODY, ports=(), started_ms=None, run=1):
         """The start is later than all that the test has done, unless `started_ms` is given."""
-        record = {"run": 1, "gap": "", "accounts": [account],
+        record = {"run": run, "gap": "", "accounts": [account],
                   "started_ms": started_ms or int(time.time() + 3600) * 1000,
                   "paths": [{"path": p, "use": use, "account": 0} for p, use in paths.items()],
                   "ports": [{"protocol": "tcp", "address": a, "port": p} for a, p in ports]}
@@ -186,6 +186,42 @@ def test_what_an_earlier_run_has_left_in_run_is_not_demanded(pair):
     pair.owner.sh("chown -R nobody /run/shop")
     pair.record(record, NOBODY)  # This user could not have made the directory.
     assert pair.findings() == ["differs: the directory /run/shop is missing"]
+
+
+def test_a_successful_start_withdraws_a_warning_for_all_later_owners(pair):
+    def move(run):
+        pair.owner, pair.standby = pair.standby, pair.owner
+        pair.record(record, run=run, started_ms=int(time.time() * 1000) + 50)
+        time.sleep(0.1)
+
+    record = dict.fromkeys(["/opt/main", "/opt/extra", "/opt/made"], READ)
+    pair.both("echo x >/opt/main")
+    pair.owner.sh("echo x | tee /opt/extra /opt/made")
+    pair.record(record)
+    assert pair.findings() == ["unfit: the file /opt/extra is missing",
+                               "unfit: the file /opt/made is missing"]
+    move(run=2)
+    pair.owner.sh("echo x >/opt/made")
+    assert not pair.findings()
+    pair.owner.sh("rm /opt/made /opt/main")  # That proves nothing: the service runs already.
+    assert not pair.findings()
+    move(run=3)
+    assert pair.findings() == ["unfit: the file /opt/main is missing",
+                               "differs: the file /opt/extra is missing"]
+
+
+@pytest.mark.parametrize("group, remedy", [
+    ("web", "group php provides it, so run `holdfast resource move front --to php`"),
+    ("php", None)])
+def test_the_socket_of_another_service_asks_for_one_group(pair, group, remedy):
+    pair.owner.sh("mkdir /run/php; mkfifo -m 666 /run/php/socket")
+    terms = {"command": ["serve /run/php/socket"]}
+    pair.record({"/run/php/socket": WRITE}, ROOT)
+    server = pair.owner.survey("describe-files", group="php", **terms)["specification"]
+    pair.standby.survey("compare-files", id=2, specification=server)
+    pair.record({}, ROOT)
+    found = pair.compare(name="front", group=group, **terms)
+    assert [(f["path"], f["remedy"]) for f in found] == ([("", remedy)] if remedy else [])
 
 
 def give_own_etc(node):

@@ -46,8 +46,12 @@ static struct path_facts *both_have(const char *path, enum path_role role, uint3
 
 static struct description describe(struct described_path *paths, struct described_account *user)
 {
-    return (struct description){
-        .gap = "", .paths = paths, .path_count = count, .accounts = user, .account_count = 1};
+    return (struct description){.gap = "",
+                                .group = "",
+                                .paths = paths,
+                                .path_count = count,
+                                .accounts = user,
+                                .account_count = 1};
 }
 
 /* A warning begins with "!", and a notice with "~". */
