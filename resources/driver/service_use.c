@@ -20,7 +20,6 @@
 constexpr unsigned FILES_MAX = 8;
 constexpr unsigned FILE_BYTES_MAX = 32 << 10;
 constexpr unsigned DESCRIPTORS_MAX = 256;
-static const char engine_clients[] = "docker docker-compose podman podman-compose nerdctl";
 /* System files that list the directories of all users or mounts, not those of one service. */
 static const char system_tables[] = "/etc/passwd /etc/fstab /etc/mtab /etc/exports";
 static const char word_ends[] = " \t\r\n\"'`;,:=()<>|&[]{}";
@@ -75,13 +74,8 @@ static void add_engine_client(struct service_use *u, const char *client)
 /* Add the use of an absolute path, and get the mount that it lies on; null: none is known. */
 static const struct mount_entry *add_path(struct service_use *u, const char *path)
 {
-    const struct mount_entry *m = nullptr;
+    const struct mount_entry *m = mount_table_containing(&u->mounts, path);
 
-    for (const struct mount_entry *e = u->mounts.entries; e < u->mounts.entries + u->mounts.count;
-         e++)
-        if (path_is_within(path, e->point) &&
-            (m == nullptr || strlen(e->point) >= strlen(m->point)))
-            m = e;
     if (m != nullptr && m->role == MOUNT_HELD)
         service_use_add_reason(u, arena_printf(u->arena, "its start has mounted %s", m->source));
     if (!is_shared(m) || u->flags != 0)
@@ -230,7 +224,7 @@ const char *command_container_client(const char *command, struct arena *a)
 
             if (client != nullptr && word[0] != '\0' && name_is_in_list(word, "run start up"))
                 return client;
-            if (name[0] != '\0' && name_is_in_list(name, engine_clients) &&
+            if (name[0] != '\0' && name_is_in_list(name, ENGINE_CLIENTS) &&
                 !text_starts_with(former, "--")) /* An option's value is no program. */
                 client = name;
             former = word;
@@ -285,7 +279,7 @@ void service_use_add_process(struct service_use *u, pid_t pid)
     char path[PATH_MAX];
 
     if (file_read_line(arena_printf(u->arena, "/proc/%d/comm", pid), path, sizeof path) &&
-        name_is_in_list(path, engine_clients))
+        name_is_in_list(path, ENGINE_CLIENTS))
         add_engine_client(u, path);
     if (u->is_exposed)
         add_private_mounts(u, pid);

@@ -11,6 +11,8 @@
 
 #include "resources/guardian/cleanup/mount_table.h"
 
+#define ENGINE_CLIENTS "docker docker-compose podman podman-compose nerdctl"
+
 struct service_use {
     const char *why;    /* A clause that says why the lease is not enough; null: it is. */
     uint32_t flags;     /* DISK_FLAG_FILE_SERVER, or 0. */

@@ -119,9 +119,6 @@ void mentions_add(struct mentions *m, enum text_kind kind, const char *path, cha
             (kind == TEXT_COMMAND && (path[0] == '\0' || text_starts_with(line, "Exec")));
 
         m->creates_directories |= is_created;
-        m->names_user |= kind == TEXT_COMMAND && text_starts_with(line, "User=") &&
-                         line[strlen("User=")] != '\0' &&
-                         !name_is_in_list(line + strlen("User="), "root 0");
         if (kind == TEXT_COMMAND && add_managed_directories(m, line))
             continue;
         for (size_t gap, len;

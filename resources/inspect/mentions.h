@@ -40,7 +40,6 @@ struct mentions {
     struct mention *first;
     unsigned count;
     bool creates_directories; /* Some text does. */
-    bool names_user;          /* The unit runs its commands as another user than root. */
 };
 
 /* Add a text and its mentions, of which there is a limited number. Blanks the comments in `text`,

@@ -130,6 +130,70 @@ bool place_may_hold_data(const char *path)
            !place_is_library(path);
 }
 
+const char *place_top_directory(const char *directory, struct arena *a)
+{
+    for (;;) {
+        const char *parent = path_parent(directory, a), *name = path_name(directory);
+        bool is_shard = name[strspn(name, "0123456789abcdef-")] == '\0' &&
+                        strcmp(name, "db") != 0 && !place_is_standard_directory(parent);
+
+        if (!is_shard && !place_belongs_to_one_service(parent))
+            return directory;
+        directory = parent;
+    }
+}
+
+static bool matches_any(const char *text, const char *const *patterns, unsigned count)
+{
+    for (unsigned i = 0; i < count; i++)
+        if (fnmatch(patterns[i], text, 0) == 0)
+            return true;
+    return false;
+}
+
+bool place_is_never_data(const char *path)
+{
+    static const char *const places[] = {
+        "/boot",      "/etc",     "/run",     "/tmp",
+        "/var/cache", "/var/log", "/var/tmp", "/var/lib/libvirt/qemu"};
+    /* Of all that a container engine stores, only the volumes outlive a container. */
+    static const char *const engines[] = {"/var/lib/docker/*",   "/var/lib/container[sd]/*",
+                                          "*/overlay*/*/diff/*", "*/snapshots/*/fs/*",
+                                          "*/vfs/dir/*",         "*containers/*/userdata/*"};
+
+    return is_within(path, places, COUNT(places)) || place_is_runtime_interface(path) ||
+           place_is_machine_specific(path) ||
+           (matches_any(path, engines, COUNT(engines)) && strstr(path, "/_data") == NULL &&
+            strstr(path, "/holdfast-volumes/") == NULL);
+}
+
+bool place_is_expendable(const char *path)
+{
+    /* Time servers, resolvers and others keep what they have measured, fetched or compiled. */
+    static const char *const names[] = {"*drift",     "*drift[.-]*", "*.nts",      "*[._-]seed",
+                                        "prng_*",     ".rnd",        "root.key*",  "*cache.db",
+                                        "*[_-]cache", "netdb.state", "xfrd.state", "*-shm"};
+    static const char *const directories[] = {"*/.config/*", "*/_.vsm_*"};
+
+    return place_is_disposable(path) || place_is_process_marker(path) || place_is_library(path) ||
+           has_suffix(path, "cf cfg cnf conf config env ini part pyc") ||
+           matches_any(path_name(path), names, COUNT(names)) ||
+           matches_any(path, directories, COUNT(directories)) ||
+           (place_may_be_text_log(path) && has_suffix(path, "bz2 gz xz zip zst"));
+}
+
+bool place_may_be_text_log(const char *path)
+{
+    static const char *const names[] = {"*.log", "*.log[.-]*", "*[_-]log", "*[_-]log.*",
+                                        "log",   "LOG",        "LOG.*",    "*.out",
+                                        "*.err", "*.std[eo]??"};
+    const char *name = path_name(path);
+    bool is_segment = strcmp(name + strspn(name, "0123456789"), ".log") == 0;
+
+    return !is_segment && (matches_any(name, names, COUNT(names)) ||
+                           (!place_is_state(path) && has_component(path, "log logs")));
+}
+
 bool place_is_log(const char *path)
 {
     const char *name = path_name(path);

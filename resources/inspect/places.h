@@ -25,6 +25,15 @@ bool place_is_state(const char *path);
 bool place_belongs_to_one_service(const char *path);
 /* Nothing in the path says that the file is a log, a cache, configuration or a program. */
 bool place_may_hold_data(const char *path);
+/* Get /var/lib/NAME or the like for a directory below it. Of any other, leave out the last names
+ * that are only dates or parts of a hash. */
+const char *place_top_directory(const char *directory, struct arena *a);
+/* Nothing at or below the path is a service's data, whatever its name. */
+bool place_is_never_data(const char *path);
+/* The name is that of a temporary file, a cache, a lock, or generated code or configuration. */
+bool place_is_expendable(const char *path);
+/* The name is that of a log. A file with binary contents may still be the journal of a store. */
+bool place_may_be_text_log(const char *path);
 bool place_is_log(const char *path);
 /* A pid file, lock or socket means something only while its process runs. */
 bool place_is_process_marker(const char *path);

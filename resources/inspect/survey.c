@@ -15,9 +15,9 @@
 #include "base/mount_options.h"
 #include "net/message.h"
 #include "resources/driver/standby_question.h"
-#include "resources/inspect/local_data.h"
 #include "resources/inspect/specification.h"
 #include "resources/inspect/storage_owners.h"
+#include "resources/inspect/verdicts.h"
 #include "resources/os/process_setup.h"
 
 struct survey {
@@ -189,7 +189,6 @@ static void describe_resource(struct survey *s)
 
     if (value_get(s->request, "volumes") == NULL) /* A container has accounts of its own. */
         storage_owners_describe(&view, s->dir, &d);
-    local_data_find(&view, &d, &s->accepted, &s->findings);
     encode_within_limit(&d, &encoded);
     uint64_t digest = digest_specification(&encoded);
 

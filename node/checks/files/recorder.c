@@ -5,11 +5,13 @@
 #include <uthash.h>
 
 #include "base/clock.h"
+#include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/nodes/networks.h"
+#include "groupmgr/state/resources/sets.h"
 #include "net/message.h"
 #include "node/checks/files/recorder_link.h"
 #include "node/checks/standby_check.h"
@@ -29,7 +31,8 @@ struct recorded {
     long guardian;
     bool is_watched, is_online;
     const char *gap;
-    struct bytes defines; /* Paths, each with its NUL. */
+    struct bytes defines, places, accepted; /* Paths, each with its NUL. */
+    bool has_noted_server;
     char *mount_point;
     uint64_t version;
     bool is_lost; /* The record could not be stored. */
@@ -37,6 +40,7 @@ struct recorded {
 };
 
 struct recorder {
+    struct executor *executor;
     struct recorder_link *link;
     struct recorded *resources;
     unsigned service_count;
@@ -62,6 +66,10 @@ static enum service_kind kind_of_type(const struct resource *r)
         return SERVICE_PROCESS;
     if (strcmp(t->name, "Generic Script") == 0 || strcmp(t->name, "OCF Agent") == 0)
         return SERVICE_SCRIPT;
+    if (t->is_container)
+        return SERVICE_CONTAINER;
+    if (strcmp(t->name, "Virtual Machine") == 0)
+        return SERVICE_GUEST;
     return strcmp(t->name, "Generic Service") == 0 ? SERVICE_UNIT : SERVICE_UNOBSERVED;
 }
 
@@ -69,12 +77,15 @@ static enum service_kind kind_of(const struct resource *r)
 {
     enum service_kind kind = kind_of_type(r);
 
-    return kind == SERVICE_UNIT && is_timer(r) ? SERVICE_UNOBSERVED : kind;
+    for (const struct property *p = r->properties; p < r->properties + r->property_count; p++)
+        if (kind == SERVICE_CONTAINER && name_equal(p->name, "ScratchVolumes") && p->dword != 0)
+            return SERVICE_UNOBSERVED;
+    return kind == SERVICE_UNIT && is_timer(r) ? SERVICE_TIMER : kind;
 }
 
 bool recorder_observes_type(const struct resource *r)
 {
-    return kind_of_type(r) != SERVICE_UNOBSERVED;
+    return service_kind_has_record(kind_of_type(r));
 }
 
 static void copy_environment_files(const struct resource *r, struct bytes *ret)
@@ -89,6 +100,12 @@ static void copy_environment_files(const struct resource *r, struct bytes *ret)
     }
 }
 
+static void copy_paths(const struct strings *paths, struct bytes *ret)
+{
+    for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
+        bytes_append(ret, paths->text + at, strlen(paths->text + at) + 1);
+}
+
 /* --------------------------------------------------------------------- table */
 
 static struct recorded *find(const struct recorder *recorder, uint64_t id)
@@ -97,6 +114,14 @@ static struct recorded *find(const struct recorder *recorder, uint64_t id)
 
     HASH_FIND(hh, recorder->resources, &id, sizeof id, e);
     return e;
+}
+
+static void write_paths(struct sink *s, const char *key, const struct bytes *paths)
+{
+    sink_kv_array_begin(s, key);
+    for (size_t at = 0; at < paths->len; at += strlen((char *)paths->data + at) + 1)
+        sink_str(s, (char *)paths->data + at);
+    sink_end(s);
 }
 
 static void send_state(struct recorder *recorder, const struct recorded *e)
@@ -117,10 +142,9 @@ static void send_state(struct recorder *recorder, const struct recorded *e)
     sink_kv_uint(s, "started_ms", e->started_ms);
     sink_kv_str(s, "gap", e->gap);
     sink_kv_bool(s, "is_watched", e->is_watched);
-    sink_kv_array_begin(s, "defines");
-    for (size_t at = 0; at < e->defines.len; at += strlen((char *)e->defines.data + at) + 1)
-        sink_str(s, (char *)e->defines.data + at);
-    sink_end(s);
+    write_paths(s, "defines", &e->defines);
+    write_paths(s, "places", &e->places);
+    write_paths(s, "accepted", &e->accepted);
     recorder_link_send(recorder->link, &m);
 }
 
@@ -131,10 +155,14 @@ static void forget(struct recorder *recorder, struct recorded *e)
     if (e->kind != SERVICE_UNOBSERVED) {
         sink_kv_uint(message_begin_map(&m), "id", e->id);
         recorder_link_send(recorder->link, &m);
+        if (e->online_ms != 0 && recorder_link_await_end(recorder->link, e->id))
+            executor_hold_outcome(recorder->executor, e->id, true);
         recorder_link_set_needed(recorder->link, --recorder->service_count > 0);
     }
     HASH_DEL(recorder->resources, e);
     bytes_release(&e->defines);
+    bytes_release(&e->places);
+    bytes_release(&e->accepted);
     free(e->mount_point);
     free(e);
 }
@@ -157,6 +185,8 @@ static struct recorded *add(struct recorder *recorder, const struct resource *r,
                            .mount_point = xstrdup(mount_point)};
     if (kind == SERVICE_PROCESS)
         copy_environment_files(r, &e->defines);
+    copy_paths(&resource_definition(r)->may_differ, &e->accepted);
+    copy_paths(&resource_definition(r)->may_be_missing, &e->accepted);
     if (kind != SERVICE_UNOBSERVED) {
         recorder->service_count++;
         recorder_link_set_needed(recorder->link, true);
@@ -182,7 +212,7 @@ static void on_start(const struct resource *r, void *data)
     if (resource_is_being_probed(r)) {
         e->gap = GAP_ADOPTED;
     } else {
-        e->is_watched = recorder_link_watch(recorder->link, e->kind == SERVICE_SCRIPT);
+        e->is_watched = recorder_link_watch(recorder->link, e->kind);
         e->gap = e->is_watched ? "" : GAP_INTERRUPTED;
     }
     send_state(recorder, e);
@@ -238,7 +268,7 @@ const char *recorder_why_unobserved(const struct recorder *recorder, const struc
     const struct recorded *e = find(recorder, r->id);
     const char *obstacle = recorder_link_obstacle(recorder->link);
 
-    if (kind_of(r) == SERVICE_UNOBSERVED)
+    if (!service_kind_has_record(kind_of(r)))
         return recorder_observes_type(r) ? "a timer starts its service only later"
                                          : "resources of its type are not recorded";
     if (e != NULL && e->version != 0)
@@ -288,11 +318,24 @@ static void on_connected(void *data)
         send_state(recorder, e);
 }
 
-static const char **list_cluster_mounts(struct arena *a, void *data)
+static void on_found(uint64_t id, const char *path, bool has_data, void *)
+{
+    log_info("recorder", "resource %llu %s data in %s", (unsigned long long)id,
+             has_data ? "has" : "has no more", path);
+}
+
+static void on_ended(uint64_t id, void *data)
 {
     const struct recorder *recorder = data;
-    const char **points = arena_alloc(a, (HASH_COUNT(recorder->resources) + 1) * sizeof *points);
-    size_t count = 0;
+
+    executor_hold_outcome(recorder->executor, id, false);
+}
+
+static struct value list_cluster_mounts(struct arena *a, void *data)
+{
+    const struct recorder *recorder = data;
+    struct value *points = arena_alloc(a, (HASH_COUNT(recorder->resources) + 1) * sizeof *points);
+    uint32_t count = 0;
 
     for (const struct recorded *e = recorder->resources; e != NULL; e = e->hh.next) {
         size_t len = e->mount_point != NULL ? strlen(e->mount_point) : 0;
@@ -300,9 +343,11 @@ static const char **list_cluster_mounts(struct arena *a, void *data)
         while (len > 0 && e->mount_point[len - 1] == '/')
             len--;
         if (len > 0)
-            points[count++] = arena_strndup(a, e->mount_point, len);
+            points[count++] = (struct value){.type = VALUE_STR,
+                                             .len = (uint32_t)len,
+                                             .str = arena_strndup(a, e->mount_point, len)};
     }
-    return points;
+    return (struct value){.type = VALUE_ARRAY, .len = count, .items = points};
 }
 
 struct recorder *recorder_open(uv_loop_t *loop, struct executor *executor, const char *program,
@@ -310,6 +355,7 @@ struct recorder *recorder_open(uv_loop_t *loop, struct executor *executor, const
 {
     struct recorder *recorder = xcalloc(1, sizeof *recorder);
 
+    recorder->executor = executor;
     /* Begin above the versions of an earlier daemon, which a peer may remember. */
     recorder->last_version = clock_wall_ms();
     recorder->link = recorder_link_open(&(struct recorder_link_config){
@@ -319,6 +365,8 @@ struct recorder *recorder_open(uv_loop_t *loop, struct executor *executor, const
         .connected = on_connected,
         .interrupted = on_interrupted,
         .stored = on_stored,
+        .found = on_found,
+        .ended = on_ended,
         .list_cluster_mounts = list_cluster_mounts,
         .data = recorder,
     });

@@ -12,7 +12,6 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "net/loop_timer.h"
-#include "resources/inspect/recorder/protocol.h"
 #include "resources/inspect/recorder/sources.h"
 #include "resources/os/subprocess.h"
 
@@ -25,7 +24,8 @@ enum {
     SILENCE_CHECK_MS = 1000,
     SILENT_CHECKS_MAX = 8,
     UNSENT_BYTES_MAX = 16 << 20,
-    LINE_BYTES_MAX = 80,
+    END_MS = 2000, /* The longest wait for the last writes of a service. */
+    LINE_BYTES_MAX = PATH_MAX + 80,
     COMPLAINT_BYTES_MAX = 400,
 };
 
@@ -36,7 +36,7 @@ struct session {
     int socket, their_socket, mount_changes;
     struct subprocess *process;
     struct bytes unsent, line;
-    bool is_on, has_complained;
+    bool is_marked, is_on, has_complained;
     unsigned silent_checks;
     uv_work_t closing;
     uv_loop_t *loop;
@@ -45,7 +45,8 @@ struct session {
 struct recorder_link {
     struct recorder_link_config config;
     struct session *session;
-    struct loop_timer spawn, resend, silence, retry, linger;
+    struct loop_timer spawn, resend, silence, retry, linger, ends;
+    struct bytes ending; /* The resources whose `ended` is awaited, as uint64_t. */
     uint64_t serial, retry_ms;
     const char *obstacle;
     bool is_needed, is_impossible, is_closed;
@@ -76,6 +77,17 @@ static void dispose_of(struct session *s)
     uv_queue_work(s->loop, &s->closing, close_sources, free_session);
 }
 
+static void stop_awaiting_ends(struct recorder_link *l)
+{
+    size_t len;
+    uint64_t *ids = (uint64_t *)(void *)bytes_detach(&l->ending, &len);
+
+    loop_timer_stop(&l->ends);
+    for (size_t i = 0; !l->is_closed && i < len / sizeof *ids; i++)
+        l->config.ended(ids[i], l->config.data);
+    free(ids);
+}
+
 static void end_session(struct recorder_link *l)
 {
     struct session *s = l->session;
@@ -87,7 +99,8 @@ static void end_session(struct recorder_link *l)
     loop_timer_stop(&l->spawn);
     loop_timer_stop(&l->resend);
     loop_timer_stop(&l->silence);
-    record_sources_turn_off(&s->sources);
+    record_sources_turn_off_opens(&s->sources);
+    stop_awaiting_ends(l);
     close(s->socket);
     close(s->mount_changes);
     if (s->their_socket >= 0)
@@ -161,41 +174,46 @@ static bool have_mounts_changed(const struct session *s)
     return poll(&(struct pollfd){.fd = s->mount_changes, .events = POLLPRI}, 1, 0) > 0;
 }
 
-static void write_list(struct sink *s, const char *key, const char *const *texts)
-{
-    sink_kv_array_begin(s, key);
-    for (; *texts != NULL; texts++)
-        sink_str(s, *texts);
-    sink_end(s);
-}
-
-static bool mark_mounts(struct recorder_link *l)
+static bool mark_mounts(struct recorder_link *l, bool with_opens)
 {
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    const char **skipped = l->config.list_cluster_mounts(&a, l->config.data);
-    const char *points[SOURCES_MOUNTS_MAX + 1];
+    const struct record_sources *sources = &l->session->sources;
+    struct value skipped = l->config.list_cluster_mounts(&a, l->config.data), points;
     struct mount_table mounts;
     struct message m;
-    bool is_marked = mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &a, &mounts) &&
-                     record_sources_turn_on(&l->session->sources, &mounts, skipped, points);
 
-    if (is_marked) {
-        struct sink *s = message_begin_map(&m);
+    if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &a, &mounts))
+        return false;
+    mounts_mark_cluster_storage(&mounts, &skipped, &a);
+    if (!record_sources_turn_on(sources, SOURCE_WRITES, &mounts, &a, &points) ||
+        (with_opens && !record_sources_turn_on(sources, SOURCE_OPENS, &mounts, &a, &points)))
+        return false;
+    struct sink *s = message_begin_map(&m);
 
-        write_list(s, "mounts", points);
-        write_list(s, "skipped", skipped);
-        recorder_link_send(l, &m);
-    }
-    return is_marked;
+    l->session->is_marked = true;
+    sink_str(s, "mounts");
+    sink_value(s, &points);
+    sink_str(s, "skipped");
+    sink_value(s, &skipped);
+    recorder_link_send(l, &m);
+    return true;
 }
 
-static bool turn_on(struct recorder_link *l)
+static void expect_sign_of_life(struct recorder_link *l)
+{
+    l->session->silent_checks = 0;
+    loop_timer_start(&l->silence, check_silence, SILENCE_CHECK_MS, SILENCE_CHECK_MS);
+}
+
+/* Turn the queues of writes on for all mounts, and if `with_opens` those of opens, too. */
+static bool turn_on(struct recorder_link *l, bool with_opens)
 {
     struct session *s = l->session;
+    bool adds_opens = with_opens && !s->is_on;
 
-    if (!have_mounts_changed(s) && s->is_on)
+    if (!have_mounts_changed(s) && s->is_marked && !adds_opens)
         return true;
-    if (!mark_mounts(l)) {
+    if (!mark_mounts(l, with_opens || s->is_on)) {
         end_session(l);
         l->obstacle = "fanotify cannot watch this node's root file system";
         loop_timer_start(&l->retry, on_retry, RETRY_MS_MAX, 0);
@@ -203,15 +221,40 @@ static bool turn_on(struct recorder_link *l)
     }
     if (l->session == NULL)
         return false;
-    if (!s->is_on) {
-        s->silent_checks = 0;
-        loop_timer_start(&l->silence, check_silence, SILENCE_CHECK_MS, SILENCE_CHECK_MS);
-    }
-    s->is_on = true;
+    if (adds_opens)
+        expect_sign_of_life(l);
+    s->is_on |= with_opens;
     return true;
 }
 
 /* ---------------------------------------------------------------- the process */
+
+static void on_ends_overdue(void *data)
+{
+    struct recorder_link *l = data;
+
+    log_warn("recorder", "the recorder process is late, so a service's last writes may be unseen");
+    expect_sign_of_life(l);
+    stop_awaiting_ends(l);
+}
+
+static void on_ended(struct recorder_link *l, uint64_t id)
+{
+    uint64_t *ids = (uint64_t *)(void *)l->ending.data;
+
+    for (size_t i = 0, count = l->ending.len / sizeof id; i < count; i++) {
+        if (ids[i] != id)
+            continue;
+        ids[i] = ids[count - 1];
+        l->ending.len -= sizeof id;
+        if (count == 1)
+            loop_timer_stop(&l->ends);
+        else
+            loop_timer_start(&l->ends, on_ends_overdue, END_MS, 0);
+        l->config.ended(id, l->config.data);
+        return;
+    }
+}
 
 static void on_line(struct recorder_link *l, char *line)
 {
@@ -222,10 +265,16 @@ static void on_line(struct recorder_link *l, char *line)
     uint64_t first = strtoull(rest, &rest, 10), second = strtoull(rest, NULL, 10);
 
     l->session->silent_checks = 0;
-    if (strcmp(line, "busy") == 0) {
-        turn_on(l);
+    if (!l->session->is_on)
+        loop_timer_stop(&l->silence);
+    if (strcmp(line, "busy") == 0 || strcmp(line, "mounts") == 0) {
+        turn_on(l, line[0] == 'b');
+    } else if ((strcmp(line, "data") == 0 || strcmp(line, "gone") == 0) && rest[0] == ' ') {
+        l->config.found(first, rest + 1, line[0] == 'd', l->config.data);
+    } else if (strcmp(line, "ended") == 0) {
+        on_ended(l, first);
     } else if (strcmp(line, "idle") == 0 && first == l->serial) {
-        record_sources_turn_off(&l->session->sources);
+        record_sources_turn_off_opens(&l->session->sources);
         l->session->is_on = false;
         loop_timer_stop(&l->silence);
     } else if (strcmp(line, "wrote") == 0 || strcmp(line, "lost") == 0) {
@@ -278,6 +327,8 @@ static void spawn(void *data)
         .done = on_exit_of_process,
         .data = s};
 
+    if (!turn_on(l, false))
+        return;
     subprocess_start(l->config.loop, &plan, &s->process);
     close(s->their_socket);
     s->their_socket = -1;
@@ -358,13 +409,30 @@ void recorder_link_set_needed(struct recorder_link *l, bool is_needed)
         begin_session(l);
 }
 
-bool recorder_link_watch(struct recorder_link *l, bool is_urgent)
+static void hurry_spawn(struct recorder_link *l)
 {
-    if (l->session == NULL || !turn_on(l))
-        return false;
-    l->serial++;
-    if (is_urgent && loop_timer_is_pending(&l->spawn))
+    if (loop_timer_is_pending(&l->spawn))
         loop_timer_start(&l->spawn, spawn, 0, 0);
+}
+
+bool recorder_link_watch(struct recorder_link *l, enum service_kind kind)
+{
+    if (l->session == NULL || !turn_on(l, service_kind_has_record(kind)))
+        return false;
+    l->serial += service_kind_has_record(kind);
+    if (kind == SERVICE_SCRIPT)
+        hurry_spawn(l);
+    return true;
+}
+
+bool recorder_link_await_end(struct recorder_link *l, uint64_t id)
+{
+    if (l->session == NULL)
+        return false;
+    hurry_spawn(l);
+    if (l->ending.len == 0)
+        loop_timer_start(&l->ends, on_ends_overdue, END_MS, 0);
+    bytes_append(&l->ending, &id, sizeof id);
     return true;
 }
 
@@ -381,7 +449,8 @@ const char *recorder_link_obstacle(const struct recorder_link *l)
 struct recorder_link *recorder_link_open(const struct recorder_link_config *config)
 {
     struct recorder_link *l = xcalloc(1, sizeof *l);
-    struct loop_timer *timers[] = {&l->spawn, &l->resend, &l->silence, &l->retry, &l->linger, NULL};
+    struct loop_timer *timers[] = {&l->spawn,  &l->resend, &l->silence, &l->retry,
+                                   &l->linger, &l->ends,   NULL};
 
     l->config = *config;
     for (struct loop_timer **t = timers; *t != NULL; t++)
@@ -391,7 +460,8 @@ struct recorder_link *recorder_link_open(const struct recorder_link_config *conf
 
 void recorder_link_close(struct recorder_link *l)
 {
-    struct loop_timer *timers[] = {&l->spawn, &l->resend, &l->silence, &l->retry, &l->linger, NULL};
+    struct loop_timer *timers[] = {&l->spawn,  &l->resend, &l->silence, &l->retry,
+                                   &l->linger, &l->ends,   NULL};
 
     l->is_closed = true;
     end_session(l);

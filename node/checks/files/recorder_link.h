@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "net/message.h"
+#include "resources/inspect/recorder/protocol.h"
 
 struct recorder_link;
 
@@ -17,8 +18,12 @@ struct recorder_link_config {
     /* The recorder process has failed, and its events are lost. */
     void (*interrupted)(void *data);
     void (*stored)(uint64_t id, uint64_t start, bool is_stored, void *data);
-    /* List the mount points that are never watched, in the arena, with NULL after the last. */
-    const char **(*list_cluster_mounts)(struct arena *a, void *data);
+    /* The resource has data at `path`, or no longer has. */
+    void (*found)(uint64_t id, const char *path, bool has_data, void *data);
+    /* See recorder_link_await_end(). It must not call the link. */
+    void (*ended)(uint64_t id, void *data);
+    /* Get the mount points that are never watched, as an array in the arena. */
+    struct value (*list_cluster_mounts)(struct arena *a, void *data);
     void *data;
 };
 
@@ -28,10 +33,13 @@ void recorder_link_free(struct recorder_link *l);
 
 /* Say whether any service runs. The process exits a minute after the last one. */
 void recorder_link_set_needed(struct recorder_link *l, bool is_needed);
-/* Turn the queues on for a start, and raise the serial. Returns false if that is not possible. A
- * new process is started a moment later, so as not to compete with the service, unless
- * `is_urgent`. */
-bool recorder_link_watch(struct recorder_link *l, bool is_urgent);
+/* Turn the queues on for a start, and raise the serial if the start is recorded. Returns false if
+ * that is not possible. A new process is started a moment later, so as not to compete with the
+ * service, unless that is a script. */
+bool recorder_link_watch(struct recorder_link *l, enum service_kind kind);
+/* Have `ended` called when the process has answered the end of resource `id`, has failed, or has
+ * answered no end for two seconds. Returns false, and calls nothing, if there is no process. */
+bool recorder_link_await_end(struct recorder_link *l, uint64_t id);
 uint64_t recorder_link_serial(const struct recorder_link *l);
 /* Send and release a message. It is dropped if there is no process, and none is about to start. */
 void recorder_link_send(struct recorder_link *l, struct message *m);

@@ -29,7 +29,7 @@ struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct r
 void executor_close(struct executor *x);
 void executor_free(struct executor *x);
 
-/* Follows the runs of resources on this node, and cannot affect them. */
+/* Follows the runs of resources on this node. */
 struct executor_observer {
     /* The order to start `r` is about to be sent. */
     void (*starting)(const struct resource *r, void *data);
@@ -41,6 +41,9 @@ struct executor_observer {
     void *data;
 };
 void executor_set_observer(struct executor *x, struct executor_observer observer);
+/* Hold back the report that `resource` has stopped or failed, or let it go. For the observer, which
+ * has yet to note the last data of that run. */
+void executor_hold_outcome(struct executor *x, uint64_t resource, bool is_held);
 
 /* Have `begin` called once for each start, before the monitor gets it. If it returns true, the
  * start waits for executor_finish_start_check(). */

@@ -83,6 +83,7 @@ struct local {
     uint64_t reported;   /* Index in the log of the last report; this copy may not have it yet. */
     enum report_event told; /* The last report; 0: none. */
     bool owes_outcome;      /* An outcome is under way, or waits for the report that is. */
+    bool awaits_observer;   /* See executor_hold_outcome(). */
     bool held;              /* The start waits for the end of a provider. */
     /* Nothing of the resource runs, the state knows that, and no start was ordered since. So a stop
      * has nothing to do, and cannot be cut short. */
@@ -264,6 +265,7 @@ void executor_on_reports_applied(struct executor *x);
 /* Send what is queued, and go on looking, at the end of this turn of the loop. */
 void executor_schedule_pending_work(struct executor *x);
 
+void executor_queue_pass(struct executor *x, uint64_t resource);
 bool executor_has_queued_passes(const struct executor *x);
 void executor_run_queued_passes(struct executor *x);
 

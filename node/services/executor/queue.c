@@ -52,6 +52,11 @@ static void queue_reconcile_pass(struct executor *x, uint64_t id, enum look_kind
     l->items[l->count++] = (struct look){id, kind};
 }
 
+void executor_queue_pass(struct executor *x, uint64_t resource)
+{
+    queue_reconcile_pass(x, resource, LOOK_RESOURCE);
+}
+
 bool executor_has_queued_passes(const struct executor *x)
 {
     return x->looks.next < x->looks.count;

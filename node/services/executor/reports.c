@@ -150,6 +150,18 @@ bool report_is_failure(enum report_event event)
            event != REPORT_STAYS_ONLINE;
 }
 
+void executor_hold_outcome(struct executor *x, uint64_t resource, bool is_held)
+{
+    struct local *l = executor_local(x, resource);
+
+    if (l == nullptr)
+        return;
+    l->awaits_observer = is_held;
+    if (!is_held)
+        executor_queue_pass(x, resource);
+    executor_schedule_pending_work(x);
+}
+
 bool local_has_unapplied_report(const struct executor *x, const struct local *l)
 {
     return l->reported > cluster_index(executor_state(x));
@@ -180,7 +192,7 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
         return false;
     if (is_outcome_event(event))
         local_set_outcome_unreported(x, l, true);
-    if (l->reporting > 0)
+    if (l->reporting > 0 || (l->awaits_observer && is_outcome_event(event) && !says_it_runs))
         return false;
     l->told = event;
     /* Report a clone instance's role and notify support in the command that first shows it running

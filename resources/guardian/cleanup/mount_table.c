@@ -163,6 +163,17 @@ const struct mount_entry *mount_table_at(const struct mount_table *t, const char
     return top;
 }
 
+const struct mount_entry *mount_table_containing(const struct mount_table *t, const char *path)
+{
+    const struct mount_entry *found = NULL;
+
+    for (const struct mount_entry *m = t->entries; m < t->entries + t->count; m++)
+        if (path_is_within(path, m->point) &&
+            (found == NULL || strlen(m->point) >= strlen(found->point)))
+            found = m;
+    return found;
+}
+
 /* For btrfs, compare only the mount point: it may list any of its devices as its source. */
 const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold)
 {

@@ -33,6 +33,8 @@ struct mount_table {
 bool mount_table_read(int at, const char *path, struct arena *a, struct mount_table *ret);
 /* Get the mount that is seen at the directory `point`; NULL if that is no mount point. */
 const struct mount_entry *mount_table_at(const struct mount_table *t, const char *point);
+/* Get the mount that the absolute, canonical `path` lies on; NULL if `t` has none. */
+const struct mount_entry *mount_table_containing(const struct mount_table *t, const char *path);
 /* Find the mount that the driver has made for `hold`, in the table of the driver's namespace. */
 const struct mount_entry *mount_table_find(const struct mount_table *t, const struct hold *hold);
 /* Mark the mounts in `t`, of any namespace, that the cleanup record `hold` covers. `made` is from

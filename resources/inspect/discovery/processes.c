@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "base/os/process.h"
 #include "resources/inspect/places.h"
+#include "resources/inspect/process_mounts.h"
 #include "resources/inspect/recorder/file_events.h"
 #include "resources/inspect/recorder/open_files.h"
 
@@ -29,65 +30,24 @@ static const char *proc_file(struct subject *s, pid_t pid, const char *name)
 
 /* ---------------------------------------------------------- mount namespaces */
 
-static const struct mount_entry *find_mount(const struct mount_table *t, const char *path)
-{
-    const struct mount_entry *found = NULL;
-
-    for (const struct mount_entry *m = t->entries; m < t->entries + t->count; m++)
-        if (path_is_within(path, m->point) &&
-            (found == NULL || strlen(m->point) >= strlen(found->point)))
-            found = m;
-    return found;
-}
-
-/* Replace the directory `from` at the beginning of `path` by `to`. */
-static const char *rebase(const char *path, const char *from, const char *to, struct arena *a)
-{
-    const char *rest = strcmp(path, from) == 0 ? "" : path + (from[1] != '\0' ? strlen(from) : 0);
-
-    return arena_printf(a, "%s%s", to[1] != '\0' || rest[0] == '\0' ? to : "", rest);
-}
-
-/* Get where this node sees the directory that the process has mounted as `m`; NULL if nowhere. */
-static const char *find_on_node(const struct observation *o, const struct mount_entry *m)
-{
-    const char *found = NULL;
-
-    for (const struct mount_entry *n = o->node.entries; n < o->node.entries + o->node.count; n++) {
-        if (n->device != m->device || !path_is_within(m->root, n->root))
-            continue;
-        const char *path = rebase(m->root, n->root, n->point, o->s->a);
-
-        if (found == NULL || strcmp(path, m->point) == 0)
-            found = path;
-    }
-    return found;
-}
-
-static bool has_own_root(const struct observation *o)
-{
-    const struct mount_entry *own = find_mount(&o->process, "/"), *node = find_mount(&o->node, "/");
-
-    return own != NULL && node != NULL &&
-           (own->device != node->device || strcmp(own->root, node->root) != 0);
-}
-
 static void translate_path(const char *path, unsigned use, void *data)
 {
     const struct observation *o = data;
     struct process_path p = {.own = arena_strdup(o->s->a, path), .use = use};
-    const struct mount_entry *m = find_mount(&o->process, path);
-    const char *source = m != NULL ? find_on_node(o, m) : NULL;
+    const struct mount_entry *m = mount_table_containing(&o->process, path);
+    const char *source = m != NULL ? process_mount_on_node(m, &o->node, o->s->a) : NULL;
 
     if (o->on_path == NULL)
         return;
     if (m == NULL) { /* A process in a chroot has no entry for its root. */
         p.path = p.own;
-    } else if (m->point[1] != '\0' || !has_own_root(o)) {
+    } else if (m->point[1] != '\0' || !process_has_own_root(&o->process, &o->node)) {
         if (source == NULL)
             return;
-        p.path = rebase(path, m->point, source, o->s->a);
-        p.volume = strcmp(source, m->point) != 0 || has_own_root(o) ? source : NULL;
+        p.path = path_rebase(path, m->point, source, o->s->a);
+        p.volume = strcmp(source, m->point) != 0 || process_has_own_root(&o->process, &o->node)
+                       ? source
+                       : NULL;
     }
     o->on_path(o->s, &p);
 }
@@ -145,7 +105,7 @@ static void observe_process(struct observation *o, pid_t pid, struct open_files_
     if (!file_is_same(proc_file(s, pid, "ns/mnt"), "/proc/self/ns/mnt"))
         mount_table_read(AT_FDCWD, proc_file(s, pid, "mountinfo"), s->a, &o->process);
     open_files_visit(pid, visit);
-    if (has_own_root(o)) {
+    if (process_has_own_root(&o->process, &o->node)) {
         s->is_one_of_many = true;
         for (size_t i = 0; i < o->process.count; i++)
             if (!o->process.entries[i].read_only && o->process.entries[i].point[1] != '\0')

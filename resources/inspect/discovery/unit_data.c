@@ -9,7 +9,6 @@
 #include "resources/inspect/discovery/known_programs.h"
 #include "resources/inspect/file_contents.h"
 #include "resources/inspect/identity.h"
-#include "resources/inspect/local_data.h"
 #include "resources/inspect/places.h"
 
 enum {
@@ -62,9 +61,10 @@ static void add_directory_of(struct subject *s, const struct found_path *f, cons
 
     if (subject_data_contains(s, f->path) || is_in_engine_store(s, f->path))
         return;
-    if (!s->is_one_of_many && !is_guess &&
-        !is_common_directory(local_data_top_directory(directory)->path))
-        directory = local_data_top_directory(directory);
+    const char *top = place_top_directory(directory->path, s->a);
+
+    if (!s->is_one_of_many && !is_guess && !is_common_directory(top))
+        directory = path_lookup(s->lookup, top);
     if (f->kind == PATH_FILE && is_common_directory(directory->path) && !is_gone_after_reboot(f))
         subject_gap(s,
                     "The file %s seems to be data, but it cannot move with the service, because "

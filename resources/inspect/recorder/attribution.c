@@ -22,7 +22,7 @@ bool descent_is_of_service(const struct descent *d, const struct service *s)
     /* After Online, guardian and driver start only checks, controls and stop commands. */
     unsigned top = s->kind == SERVICE_PROCESS ? DEPTH_OF_CHILD : DEPTH_OF_GRANDCHILD;
 
-    return s->kind != SERVICE_UNIT && !d->is_check && d->depth >= top &&
+    return service_is_below_guardian(s) && !d->is_check && d->depth >= top &&
            (s->online_ms == 0 || d->branch_ms[top] <= s->online_ms);
 }
 
@@ -187,10 +187,9 @@ static struct service *find_by_cgroup(struct recording *r, struct lineage_proces
     size_t count = r->with_units.len / sizeof(struct service *);
     const char *cgroup = count > 0 ? lineage_find_cgroup(&r->lineage, p) : NULL;
 
-    for (size_t i = 0; cgroup != NULL && i < count; i++)
-        for (unsigned u = 0; u < all[i]->units.count; u++)
-            if (path_is_within(cgroup, all[i]->units.cgroups[u]))
-                return all[i];
+    for (size_t i = 0; i < count; i++)
+        if (units_contain(&all[i]->units, cgroup))
+            return all[i];
     return NULL;
 }
 

@@ -55,7 +55,7 @@ static unsigned use_of_mask(uint64_t mask)
         use |= (mask & FAN_ONDIR) != 0 ? RECORD_LIST : RECORD_READ;
     if ((mask & FAN_OPEN_EXEC) != 0)
         use |= RECORD_READ | RECORD_RUN;
-    if ((mask & (FAN_CLOSE_WRITE | FAN_CREATE | FAN_MOVED_TO)) != 0)
+    if ((mask & (FAN_MODIFY | FAN_CLOSE_WRITE | FAN_CREATE | FAN_MOVED_TO)) != 0)
         use |= RECORD_WRITE;
     return use;
 }
@@ -103,7 +103,7 @@ static bool read_some(struct file_events *f, int group)
     return true;
 }
 
-void file_events_read(struct file_events *f, const struct record_sources *sources)
+void file_events_read(struct file_events *f, const int groups[GROUP_COUNT])
 {
     /* The root file system comes first: its events say when a process has run a program. */
     static const enum source_group order[] = {GROUP_OF_DESCRIPTORS, GROUP_OF_HANDLES};
@@ -113,7 +113,7 @@ void file_events_read(struct file_events *f, const struct record_sources *source
     f->count = 0;
     f->has_overflowed = false;
     for (unsigned i = 0; i < GROUP_COUNT; i++)
-        while (reads > 0 && read_some(f, sources->groups[order[i]]))
+        while (reads > 0 && read_some(f, groups[order[i]]))
             reads--;
     f->is_cut = reads == 0;
 }
@@ -131,7 +131,6 @@ void file_events_set_mounts(struct file_events *f, const struct value *points)
     struct statfs status;
 
     forget_mounts(f);
-    f->mounts_are_known = true;
     VALUE_EACH (point, points) {
         if (f->mount_count == SOURCES_MOUNTS_MAX || point->type != VALUE_STR ||
             statfs(point->str, &status) != 0)

@@ -28,7 +28,6 @@ struct file_events {
         fsid_t id;
     } mounts[SOURCES_MOUNTS_MAX];
     unsigned mount_count;
-    bool mounts_are_known;
     /* Events with handles get no path. LXC forbids that even to a container that has fanotify. */
     bool handles_are_refused;
     struct known_directory *directories;
@@ -37,7 +36,7 @@ struct file_events {
 /* Set the mount points through which handles are resolved. `points` is an array of strings. */
 void file_events_set_mounts(struct file_events *f, const struct value *points);
 /* Replace the batch by the next events. Events of one group keep their order. */
-void file_events_read(struct file_events *f, const struct record_sources *sources);
+void file_events_read(struct file_events *f, const int groups[GROUP_COUNT]);
 /* Get the path of an event of the batch, valid as long as that; NULL if its directory is gone. */
 const char *file_events_find_path(struct file_events *f, struct file_event *e);
 /* Forget the cached paths of directories, which may have been renamed. */

@@ -67,6 +67,7 @@ static struct lineage_process *add_process(struct lineage *l, pid_t pid,
     struct lineage_process *p = xcalloc(1, sizeof *p), *former = find_known(l, pid);
 
     p->pid = pid;
+    p->serial = ++l->last_serial;
     p->parent = parent != NULL ? parent->pid : 0;
     p->descent = descent_of_child(parent, forked_ms);
     p->forked_ms = forked_ms;
@@ -168,11 +169,11 @@ const char *lineage_find_cgroup(struct lineage *l, struct lineage_process *p)
 {
     if (p->cgroup != NULL)
         return p->cgroup;
-    const struct lineage_process *parent = find_known(l, p->parent);
+    struct lineage_process *parent = find_known(l, p->parent);
     char *path = p->exited_ms == 0 ? cgroup_path_of(p->pid) : NULL;
 
-    if (path == NULL && parent != NULL && p->was_seen_forking)
-        path = xstrdup(parent->cgroup);
+    if (path == NULL && parent != NULL && p->was_seen_forking && parent->serial < p->serial)
+        path = xstrdup(lineage_find_cgroup(l, parent));
     /* A child of systemd leaves init.scope before it runs a unit's command. */
     if (path != NULL && strcmp(strrchr(path, '/'), "/init.scope") != 0)
         p->cgroup = path;
@@ -199,10 +200,11 @@ static const char *path_in_own_namespace(const char *path)
 
 static void add_cgroup(struct lineage *l, uint64_t id, const char *reported)
 {
-    const char *path =
-        strstr(reported, ".service") != NULL ? path_in_own_namespace(reported) : NULL;
+    bool may_be_service =
+        strstr(reported, ".service") != NULL || strstr(reported, "/docker") != NULL;
+    const char *path = may_be_service ? path_in_own_namespace(reported) : NULL;
 
-    if (path == NULL || HASH_COUNT(l->cgroups) >= CGROUPS_MAX)
+    if (path == NULL)
         return;
     struct created_cgroup *c = xcalloc(1, sizeof *c + strlen(path) + 1);
 
@@ -244,12 +246,7 @@ static void apply_fork(struct lineage *l, const struct kernel_record *r, uint64_
 {
     if (r->task.pid <= 0 || r->task.pid != r->task.thread)
         return;
-    const struct lineage_process *parent = lineage_find(l, r->task.parent);
-    char *cgroup = parent != NULL ? xstrdup(parent->cgroup) : NULL;
-    struct lineage_process *p = add_process(l, r->task.pid, parent, ms);
-
-    p->was_seen_forking = true;
-    p->cgroup = cgroup;
+    add_process(l, r->task.pid, lineage_find(l, r->task.parent), ms)->was_seen_forking = true;
 }
 
 static void apply_record(struct lineage *l, const struct kernel_record *r, uint64_t ms)
@@ -339,7 +336,7 @@ void lineage_update(struct lineage *l, const struct record_sources *sources)
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct timespec now;
 
-    if (HASH_COUNT(l->processes) > PROCESSES_MAX) {
+    if (HASH_COUNT(l->processes) > PROCESSES_MAX || HASH_COUNT(l->cgroups) >= CGROUPS_MAX) {
         lineage_clear(l);
         l->is_incomplete = true;
     }

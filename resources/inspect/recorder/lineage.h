@@ -27,6 +27,7 @@ struct descent {
 
 struct lineage_process {
     pid_t pid, parent;
+    uint64_t serial; /* Higher than its parent's, unless that id has been reused. */
     struct descent descent;
     bool is_guardian;
     bool was_seen_forking;
@@ -45,14 +46,15 @@ struct lineage_process {
 struct lineage {
     struct lineage_process *processes;
     struct created_cgroup *cgroups;
+    uint64_t last_serial;
     bool is_incomplete; /* Forks were missed, so an unknown process may belong to a service. */
 };
 
 void lineage_update(struct lineage *l, const struct record_sources *sources);
 /* Find a process; NULL if it has exited unseen. Valid until lineage_prune() or lineage_clear(). */
 struct lineage_process *lineage_find(struct lineage *l, pid_t pid);
-/* Get the cgroup in which `p` or its parent was first seen, as in /proc/PID/cgroup. NULL if that is
- * not known, or systemd is yet to move the process. */
+/* Get the cgroup in which `p`, or else an ancestor, was first seen, as in /proc/PID/cgroup. NULL if
+ * that is not known, or systemd is yet to move the process. */
 const char *lineage_find_cgroup(struct lineage *l, struct lineage_process *p);
 /* Forget the processes that have exited before `before_ms`. */
 void lineage_prune(struct lineage *l, uint64_t before_ms);

@@ -25,9 +25,11 @@ static void visit_descriptor(int dir, const char *name, struct open_files_visit 
     bool is_deleted;
 
     if (!read_file_link(dir, name, path, &is_deleted)) {
-        if (text_starts_with(path, "socket:["))
-            bytes_append(&v->sockets, &(uint64_t){strtoull(path + strlen("socket:["), NULL, 10)},
-                         sizeof(uint64_t));
+        if (!text_starts_with(path, "socket:["))
+            return;
+        bytes_append(&v->sockets, &(uint64_t){strtoull(path + strlen("socket:["), NULL, 10)},
+                     sizeof(uint64_t));
+        v->has_own_socket |= strtol(name, NULL, 10) > STDERR_FILENO;
         return;
     }
     /* The link's own mode says how the file was opened. */

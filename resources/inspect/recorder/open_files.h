@@ -12,7 +12,19 @@ struct open_files_visit {
     void (*on_path)(const char *path, unsigned use, void *data);
     void *data;
     struct bytes sockets; /* Gets the inodes of the sockets, as uint64_t. The caller releases it. */
+    bool has_own_socket;  /* Is set if a socket is none of the three standard descriptors. */
 };
+
+/* Lists of processes are buffers of pid_t. */
+static inline size_t pids_count(const struct bytes *pids)
+{
+    return pids->len / sizeof(pid_t);
+}
+
+static inline pid_t pids_get(const struct bytes *pids, size_t index)
+{
+    return ((const pid_t *)(const void *)pids->data)[index];
+}
 
 /* Visit the working directory and the first few hundred descriptors of a process. */
 void open_files_visit(pid_t pid, struct open_files_visit *v);

@@ -1,5 +1,5 @@
 /* Private to the recorder process: its loop (process.c), the windows of its services (windows.c),
- * and the attribution of events to those (attribution.c). One thread. */
+ * the attribution of events to those (attribution.c), and their writes (writes.c). One thread. */
 #ifndef HOLDFAST_RESOURCES_INSPECT_RECORDER_PRIVATE_H
 #define HOLDFAST_RESOURCES_INSPECT_RECORDER_PRIVATE_H
 
@@ -9,6 +9,7 @@
 #include "resources/inspect/recorder/open_files.h"
 #include "resources/inspect/recorder/protocol.h"
 #include "resources/inspect/recorder/units.h"
+#include "resources/inspect/recorder/written_data.h"
 
 enum { CHANGED_PATHS_MAX = 16 };
 
@@ -42,18 +43,29 @@ struct service {
     bool needs_thorough_visit, needs_unit_files;
     char *gap_unless_stored; /* Not NULL: the stored record is yet to be loaded. */
     struct value defines;    /* Paths that are yet to be noted. In `arena`. */
+
+    struct written_data written;
+    struct units containers;   /* Those that the service has started through an engine. */
+    uint64_t writers_visit_ms; /* When its processes are next searched for open data files. */
+    uint64_t missed_since_ms;  /* Not 0: writes since then may have caused no event. */
+    bool has_outage;           /* The service has run before this process. */
+    bool is_ready;             /* `written.ready_ms` is final. */
+    bool has_ended;
+
     struct arena arena;
     UT_hash_handle by_id, by_guardian;
 };
 
 struct recording {
     uv_loop_t loop;
-    char *dir, *records_dir;     /* The data directory without symbolic links, and DATA/observed. */
-    struct bytes cluster_mounts; /* Mount points, each with its NUL. */
-    char *cgroups_top;           /* May be NULL. */
+    char *dir, *records_dir;   /* The data directory without symbolic links, and DATA/observed. */
+    struct mount_table mounts; /* The cluster's storage has the role MOUNT_HELD. */
+    struct arena mounts_arena;
+    char *cgroups_top; /* May be NULL. */
     struct record_sources sources;
     struct file_events events;
     struct lineage lineage;
+    struct mutes mutes;
     struct accounts accounts;
     struct changes changes;
     struct service *by_id, *by_guardian;
@@ -61,6 +73,8 @@ struct recording {
     uint64_t armed_events;   /* Events outside of starts, in the present budget of may_arm(). */
     uint64_t budget_ends_ms; /* When the next budget may begin. */
     unsigned starting_count; /* Start windows at the last batch with events. */
+    unsigned end_count;      /* Services that wait for windows_remove_ended(). */
+    bool has_unread_opens;
     bool was_armed;          /* Set by windows_on_change(). */
     struct bytes with_units; /* For one batch: the services that have units and an open window. */
     struct bytes backlog;    /* Events below guardians that the daemon has not named yet. */
@@ -68,6 +82,11 @@ struct recording {
     struct unit_files_query query;
     uint64_t queried_id, queried_start;
 };
+
+static inline bool service_is_below_guardian(const struct service *s)
+{
+    return s->kind == SERVICE_PROCESS || s->kind == SERVICE_SCRIPT;
+}
 
 /* Apply a message of the daemon about a resource. */
 void windows_apply_message(struct recording *r, const struct value *message);
@@ -81,7 +100,21 @@ void windows_set_gap(struct recording *r, const char *clause);
 /* Close the windows that are due, and store records, for a short while. Returns when to call it
  * again. `ret_is_open` says whether a window is open. */
 uint64_t windows_advance(struct recording *r, bool *ret_is_open);
+/* Append the service's processes to `pids`. */
+void windows_list_processes(struct recording *r, struct service *s, struct bytes *pids);
+/* Finish with the services that have stopped. All their write events must have been attributed. */
+void windows_remove_ended(struct recording *r);
 void windows_release(struct recording *r);
+
+void writes_begin(struct recording *r, struct service *s, const struct value *message);
+void writes_on_online(struct recording *r, struct service *s);
+/* Hand the write events of the batch to their services. */
+void writes_attribute(struct recording *r);
+/* Have all services search for recent writes that may have been missed. */
+void writes_note_loss(struct recording *r);
+/* Report the data places that are due. Returns when to call it again. */
+uint64_t writes_advance(struct recording *r, struct service *s, bool may_visit);
+void writes_end(struct service *s);
 
 /* Hand the events of the batch to their services. */
 void attribute_events(struct recording *r);

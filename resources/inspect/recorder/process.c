@@ -1,6 +1,7 @@
 /* The loop of the recorder process. It reads the kernel's queues in batches, and rests between two
  * batches at least as long as it has worked, so it never takes more than half a CPU. */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -8,6 +9,7 @@
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/memory.h"
@@ -27,13 +29,13 @@ enum {
     EXITED_KEPT_MS = 10000,
     MESSAGE_BYTES_MAX = 1 << 20,
     READ_BYTES = 64 << 10,
-    POLLS_MAX = 1 + GROUP_COUNT + SOURCES_RINGS_MAX,
+    POLLS_MAX = 1 + GROUPS_IN_ALL + SOURCES_RINGS_MAX,
 };
 
 struct recorder_process {
     struct recording recording;
     struct bytes input;
-    uv_poll_t polls[POLLS_MAX], changes;
+    uv_poll_t polls[POLLS_MAX], changes, mounts;
     unsigned poll_count;
     struct loop_timer batch, tick, changes_pause;
     uint64_t rest_until_ms, chores_ms, tick_ms;
@@ -47,6 +49,7 @@ static void close_all(struct recorder_process *p)
         uv_close((uv_handle_t *)&p->polls[i], NULL);
     if (p->recording.changes.fd >= 0)
         uv_close((uv_handle_t *)&p->changes, NULL);
+    uv_close((uv_handle_t *)&p->mounts, NULL);
     uv_close((uv_handle_t *)&p->batch.handle, NULL);
     uv_close((uv_handle_t *)&p->tick.handle, NULL);
     uv_close((uv_handle_t *)&p->changes_pause.handle, NULL);
@@ -56,16 +59,21 @@ static void close_all(struct recorder_process *p)
 
 /* -------------------------------------------------------------------- daemon */
 
+static void set_mounts(struct recording *r, const struct value *message)
+{
+    file_events_set_mounts(&r->events, value_get_array(message, "mounts"));
+    arena_release(&r->mounts_arena);
+    r->mounts = (struct mount_table){};
+    mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &r->mounts_arena, &r->mounts);
+    mounts_mark_cluster_storage(&r->mounts, value_get_array(message, "skipped"), &r->mounts_arena);
+}
+
 static void apply_message(struct recorder_process *p, const struct value *message)
 {
     uint64_t serial = value_number(message, "serial");
 
     if (value_get(message, "mounts") != NULL) {
-        file_events_set_mounts(&p->recording.events, value_get_array(message, "mounts"));
-        bytes_clear(&p->recording.cluster_mounts);
-        VALUE_EACH (point, value_get_array(message, "skipped"))
-            if (point->type == VALUE_STR)
-                bytes_append(&p->recording.cluster_mounts, point->str, strlen(point->str) + 1);
+        set_mounts(&p->recording, message);
         return;
     }
     p->is_busy |= serial > p->serial;
@@ -119,18 +127,51 @@ static void tick_by(struct recorder_process *p, uint64_t due_ms)
 
 /* Read the events first. Their forks and the daemon's word of their start came before them, and so
  * are known when the events are attributed. Returns false if the process is to exit. */
+static bool read_batch(struct recorder_process *p, enum source_purpose purpose)
+{
+    struct recording *r = &p->recording;
+
+    file_events_read(&r->events, r->sources.groups[purpose]);
+    lineage_update(&r->lineage, &r->sources);
+    if (read_messages(p))
+        return true;
+    close_all(p);
+    return false;
+}
+
+/* The last writes of a service come before the word of its end, but maybe after the events that
+ * were read just before that word. A full queue holds no more than DRAINS_MAX batches. */
+static bool run_writes(struct recorder_process *p)
+{
+    enum { DRAINS_MAX = 64 };
+    struct recording *r = &p->recording;
+
+    for (unsigned i = 0; i < DRAINS_MAX; i++) {
+        unsigned ends_before = r->end_count;
+
+        if (!read_batch(p, SOURCE_WRITES))
+            return false;
+        writes_attribute(r);
+        if (r->end_count == 0 || (r->end_count == ends_before && !r->events.is_cut))
+            break;
+    }
+    if (r->end_count > 0)
+        windows_remove_ended(r);
+    fflush(stdout);
+    return true;
+}
+
 static bool run_batch(struct recorder_process *p)
 {
     struct recording *r = &p->recording;
     uint64_t cpu_ms = clock_cpu_ms();
 
-    file_events_read(&r->events, &r->sources);
-    lineage_update(&r->lineage, &r->sources);
-    if (!read_messages(p)) {
-        close_all(p);
+    if (!read_batch(p, SOURCE_OPENS))
         return false;
-    }
     attribute_events(r);
+    r->has_unread_opens = r->events.is_cut;
+    if (!run_writes(p))
+        return false;
     p->rest_until_ms = clock_slewed_ms() + (clock_cpu_ms() - cpu_ms);
     return true;
 }
@@ -156,8 +197,13 @@ static void on_readable(uv_poll_t *poll, int, int)
     uint64_t delay_ms =
         MIN(BATCH_DELAY_MS + p->recording.starting_count / STARTS_PER_DELAY_MS, BATCH_DELAY_MS_MAX);
 
-    for (unsigned i = 0; i < p->poll_count; i++)
+    /* The report of a stop may be waiting for an answer to the daemon. */
+    if (poll == &p->polls[0] && !run_writes(p))
+        return;
+    for (unsigned i = 1; i < p->poll_count; i++)
         uv_poll_stop(&p->polls[i]);
+    if (loop_timer_is_pending(&p->batch))
+        return;
     loop_timer_start(&p->batch, on_batch_due, MAX(p->rest_until_ms, now_ms + delay_ms) - now_ms, 0);
 }
 
@@ -166,11 +212,10 @@ static void do_chores(struct recorder_process *p, uint64_t now_ms)
     struct recording *r = &p->recording;
 
     p->chores_ms = now_ms;
-    file_events_forget_directories(&r->events);
     attribution_expire_backlog(r);
     if (r->sources.ring_count == 0)
         lineage_clear(&r->lineage);
-    else if (!r->events.is_cut)
+    else if (!r->events.is_cut && !r->has_unread_opens)
         lineage_prune(&r->lineage, now_ms - EXITED_KEPT_MS);
     if (p->is_busy)
         puts("alive");
@@ -190,11 +235,14 @@ static void on_tick(void *data)
     if (now_ms >= p->chores_ms + CHORES_MS)
         do_chores(p, now_ms);
     tick_by(p, windows_advance(r, &is_open));
+    tick_by(p, mutes_expire(&r->mutes));
     if (!is_open && p->is_busy)
         printf("idle %" PRIu64 "\n", p->serial);
     p->is_busy &= is_open;
-    if (!is_open)
+    if (!is_open && r->lineage.is_incomplete && r->sources.ring_count > 0) {
         lineage_clear(&r->lineage);
+        writes_note_loss(r);
+    }
     fflush(stdout);
 }
 
@@ -232,6 +280,12 @@ static void on_changes(uv_poll_t *poll, int, int)
 
 /* ---------------------------------------------------------------------- main */
 
+static void on_mounts_changed(uv_poll_t *, int, int)
+{
+    puts("mounts");
+    fflush(stdout);
+}
+
 static void add_poll(struct recorder_process *p, int fd)
 {
     uv_poll_t *poll = &p->polls[p->poll_count];
@@ -243,7 +297,7 @@ static void add_poll(struct recorder_process *p, int fd)
     uv_poll_start(poll, UV_READABLE, on_readable);
 }
 
-static void run_loop(struct recorder_process *p)
+static void run_loop(struct recorder_process *p, int mount_changes)
 {
     struct recording *r = &p->recording;
 
@@ -252,8 +306,11 @@ static void run_loop(struct recorder_process *p)
     loop_timer_init(&p->tick, &r->loop, p);
     loop_timer_init(&p->changes_pause, &r->loop, p);
     add_poll(p, SUBPROCESS_PASSED_FD);
-    for (unsigned i = 0; i < GROUP_COUNT; i++)
-        add_poll(p, r->sources.groups[i]);
+    for (unsigned i = 0; i < GROUPS_IN_ALL; i++)
+        add_poll(p, r->sources.groups[i / GROUP_COUNT][i % GROUP_COUNT]);
+    uv_poll_init(&r->loop, &p->mounts, mount_changes);
+    uv_poll_start(&p->mounts, UV_PRIORITIZED, on_mounts_changed);
+    on_mounts_changed(NULL, 0, 0); /* The daemon's last word may be older than this process. */
     for (unsigned i = 0; i < r->sources.ring_count; i++)
         add_poll(p, r->sources.rings[i]);
     if (r->changes.fd >= 0) {
@@ -269,6 +326,7 @@ int recorder_main(const char *dir)
 {
     static struct recorder_process p;
     struct recording *r = &p.recording;
+    int mount_changes = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 
     /* A stopped recorder must not keep the queues after the daemon has died. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -276,7 +334,8 @@ int recorder_main(const char *dir)
     self_offer_to_oom_killer();
     r->dir = realpath(dir, NULL);
     self_set_process_title("hf-recorder", NULL);
-    if (r->dir == NULL || !record_sources_receive(SUBPROCESS_PASSED_FD, &r->sources)) {
+    if (r->dir == NULL || mount_changes < 0 ||
+        !record_sources_receive(SUBPROCESS_PASSED_FD, &r->sources)) {
         fputs("holdfast-monitor: only holdfastd of the same version can start the recorder\n",
               stderr);
         return 2;
@@ -284,7 +343,10 @@ int recorder_main(const char *dir)
     r->records_dir = xasprintf("%s/" OBSERVED_DIRECTORY, r->dir);
     r->cgroups_top = cgroup_mount_point();
     changes_open(&r->changes);
-    run_loop(&p);
+    r->mutes = (struct mutes){.sources = &r->sources, .mounts = &r->mounts};
+    run_loop(&p, mount_changes);
+    close(mount_changes);
+    mutes_clear(&r->mutes);
     windows_release(r);
     attribution_release(r);
     changes_close(&r->changes);
@@ -293,7 +355,7 @@ int recorder_main(const char *dir)
     file_events_release(&r->events);
     record_sources_close(&r->sources);
     bytes_release(&p.input);
-    bytes_release(&r->cluster_mounts);
+    arena_release(&r->mounts_arena);
     free(r->cgroups_top);
     free(r->records_dir);
     free(r->dir);

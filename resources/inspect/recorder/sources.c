@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "resources/driver/claim.h"
 #include "resources/os/privileges.h"
 
 enum {
@@ -19,10 +20,8 @@ enum {
     FEW_CPUS = 8,
     LARGE_RING_BYTES = 256 << 10,
     SMALL_RING_BYTES = 64 << 10,
-    HANDOVER_VERSION = 1, /* An upgrade replaces the recorder's program under a running daemon. */
+    HANDOVER_VERSION = 2, /* An upgrade replaces the recorder's program under a running daemon. */
 };
-
-#define OPEN_EVENTS (FAN_OPEN | FAN_OPEN_EXEC | FAN_CLOSE_WRITE | FAN_ONDIR)
 
 /* ------------------------------------------------------------------- opening */
 
@@ -103,20 +102,20 @@ int record_sources_open(struct record_sources *ret)
 
     if (!privileges_include(CAP_SYS_ADMIN))
         return EPERM;
-    int descriptors = fanotify_init(flags, file_flags);
+    *ret = (struct record_sources){.groups = {{-1, -1}, {-1, -1}}};
+    for (unsigned i = 0; i < GROUPS_IN_ALL; i++) {
+        unsigned kind = i % GROUP_COUNT;
+        int fd = fanotify_init(flags | (kind == GROUP_OF_HANDLES ? FAN_REPORT_DFID_NAME : 0),
+                               file_flags);
 
-    if (descriptors < 0)
-        return errno;
-    int handles = fanotify_init(flags | FAN_REPORT_DFID_NAME, file_flags);
+        if (fd < 0) {
+            int error = errno;
 
-    if (handles < 0) {
-        int error = errno;
-
-        close(descriptors);
-        return error;
+            record_sources_close(ret);
+            return error;
+        }
+        ret->groups[i / GROUP_COUNT][kind] = fd;
     }
-    *ret = (struct record_sources){
-        .groups = {[GROUP_OF_HANDLES] = handles, [GROUP_OF_DESCRIPTORS] = descriptors}};
     open_rings(ret);
     return 0;
 }
@@ -124,8 +123,9 @@ int record_sources_open(struct record_sources *ret)
 void record_sources_close(struct record_sources *s)
 {
     close_rings(s);
-    for (unsigned i = 0; i < GROUP_COUNT; i++)
-        close(s->groups[i]);
+    for (unsigned i = 0; i < GROUPS_IN_ALL; i++)
+        if (s->groups[i / GROUP_COUNT][i % GROUP_COUNT] >= 0)
+            close(s->groups[i / GROUP_COUNT][i % GROUP_COUNT]);
 }
 
 /* --------------------------------------------------------------------- marks */
@@ -162,8 +162,22 @@ bool path_is_on_local_mounts(const struct mount_table *mounts, const char *path)
     return true;
 }
 
-static bool is_worth_marking(const struct mount_table *mounts, const struct mount_entry *m,
-                             const char *const *skipped)
+void mounts_mark_cluster_storage(struct mount_table *mounts, const struct value *points,
+                                 struct arena *a)
+{
+    for (struct mount_entry *m = mounts->entries; m < mounts->entries + mounts->count; m++)
+        if (path_is_within_any(m->point, points) ||
+            (text_starts_with(m->source, "/dev/") &&
+             claim_is_locked(arena_printf(a, CLAIM_MOUNT, m->point))))
+            m->role = MOUNT_HELD;
+}
+
+static struct value text_value(const char *text)
+{
+    return (struct value){.type = VALUE_STR, .len = (uint32_t)strlen(text), .str = text};
+}
+
+static bool is_worth_marking(const struct mount_table *mounts, const struct mount_entry *m)
 {
     /* A handle can only be resolved through a mount that shows the whole file system. */
     if (!is_local(mounts, m) || strcmp(m->root, "/") != 0 || strcmp(m->type, "overlay") == 0)
@@ -173,54 +187,66 @@ static bool is_worth_marking(const struct mount_table *mounts, const struct moun
         (path_is_within(m->point, "/dev") || text_starts_with(m->point, "/run/") ||
          path_is_within(m->point, "/var/lib/kubelet")))
         return false;
-    for (; *skipped != NULL; skipped++)
-        if (path_is_within(m->point, *skipped))
-            return false;
-    return mount_table_at(mounts, m->point) == m && path_is_on_local_mounts(mounts, m->point);
+    return m->role == MOUNT_FOREIGN && mount_table_at(mounts, m->point) == m &&
+           path_is_on_local_mounts(mounts, m->point);
+}
+
+bool mount_is_watched(const struct mount_table *mounts, const struct mount_entry *m)
+{
+    for (const struct mount_entry *e = mounts->entries; e < mounts->entries + mounts->count; e++)
+        if (e->device == m->device && (strcmp(e->point, "/") == 0 || is_worth_marking(mounts, e)))
+            return true;
+    return false;
+}
+
+uint64_t source_events(enum source_purpose purpose, enum source_group group)
+{
+    uint64_t of_files = purpose == SOURCE_OPENS ? FAN_OPEN | FAN_OPEN_EXEC | FAN_ONDIR : FAN_MODIFY;
+
+    return of_files | FAN_CLOSE_WRITE | (group == GROUP_OF_HANDLES ? FAN_CREATE | FAN_MOVED_TO : 0);
 }
 
 /* Mark the whole file system: a mark on a mount would miss other mount namespaces. */
-static bool mark(const struct record_sources *s, enum source_group group, const char *point)
+static bool mark(const struct record_sources *s, enum source_purpose purpose,
+                 enum source_group group, const char *point)
 {
-    uint64_t events = OPEN_EVENTS | (group == GROUP_OF_HANDLES ? FAN_CREATE | FAN_MOVED_TO : 0);
-
-    return fanotify_mark(s->groups[group], FAN_MARK_ADD | FAN_MARK_FILESYSTEM, events, AT_FDCWD,
-                         point) == 0;
+    return fanotify_mark(s->groups[purpose][group], FAN_MARK_ADD | FAN_MARK_FILESYSTEM,
+                         source_events(purpose, group), AT_FDCWD, point) == 0;
 }
 
-bool record_sources_turn_on(const struct record_sources *s, const struct mount_table *mounts,
-                            const char *const *skipped,
-                            const char *ret_points[SOURCES_MOUNTS_MAX + 1])
+bool record_sources_turn_on(const struct record_sources *s, enum source_purpose purpose,
+                            const struct mount_table *mounts, struct arena *a,
+                            struct value *ret_points)
 {
     const struct mount_entry *root = mount_table_at(mounts, "/");
+    struct value *points = arena_alloc(a, SOURCES_MOUNTS_MAX * sizeof *points);
     unsigned count = 0;
 
-    ret_points[0] = NULL;
     if (root == NULL || !is_local(mounts, root))
         return false;
-    if (strcmp(root->root, "/") == 0 && mark(s, GROUP_OF_HANDLES, "/"))
-        ret_points[count++] = root->point;
-    else if (!mark(s, GROUP_OF_DESCRIPTORS, "/"))
+    if (strcmp(root->root, "/") == 0 && mark(s, purpose, GROUP_OF_HANDLES, "/"))
+        points[count++] = text_value(root->point);
+    else if (!mark(s, purpose, GROUP_OF_DESCRIPTORS, "/"))
         return false;
     for (size_t i = 0; i < mounts->count && count < SOURCES_MOUNTS_MAX; i++) {
         const struct mount_entry *m = &mounts->entries[i];
+        bool needs_mark = purpose == SOURCE_OPENS || strcmp(m->type, "tmpfs") != 0;
 
-        if (m->device != root->device && is_worth_marking(mounts, m, skipped) &&
-            mark(s, GROUP_OF_HANDLES, m->point))
-            ret_points[count++] = m->point;
+        if (m->device != root->device && is_worth_marking(mounts, m) &&
+            (!needs_mark || mark(s, purpose, GROUP_OF_HANDLES, m->point)))
+            points[count++] = text_value(m->point);
     }
-    ret_points[count] = NULL;
+    *ret_points = (struct value){.type = VALUE_ARRAY, .len = count, .items = points};
     for (unsigned i = 0; i < s->ring_count; i++)
         ioctl(s->rings[i], PERF_EVENT_IOC_ENABLE, 0);
     return true;
 }
 
-void record_sources_turn_off(const struct record_sources *s)
+void record_sources_turn_off_opens(const struct record_sources *s)
 {
     for (unsigned i = 0; i < GROUP_COUNT; i++)
-        fanotify_mark(s->groups[i], FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0, AT_FDCWD, NULL);
-    for (unsigned i = 0; i < s->ring_count; i++)
-        ioctl(s->rings[i], PERF_EVENT_IOC_DISABLE, 0);
+        fanotify_mark(s->groups[SOURCE_OPENS][i], FAN_MARK_FLUSH | FAN_MARK_FILESYSTEM, 0, AT_FDCWD,
+                      NULL);
 }
 
 /* ------------------------------------------------------------------ handover */
@@ -231,7 +257,7 @@ struct handover {
 
 union descriptors {
     struct cmsghdr header;
-    char space[CMSG_SPACE((GROUP_COUNT + SOURCES_RINGS_MAX) * sizeof(int))];
+    char space[CMSG_SPACE((GROUPS_IN_ALL + SOURCES_RINGS_MAX) * sizeof(int))];
 };
 
 bool record_sources_send(const struct record_sources *s, int socket)
@@ -258,7 +284,7 @@ bool record_sources_receive(int socket, struct record_sources *ret)
                              .msg_iovlen = 1,
                              .msg_control = &control,
                              .msg_controllen = sizeof control};
-    int fds[GROUP_COUNT + SOURCES_RINGS_MAX];
+    int fds[GROUPS_IN_ALL + SOURCES_RINGS_MAX];
 
     if (recvmsg(socket, &message, MSG_CMSG_CLOEXEC | MSG_DONTWAIT) != sizeof handover ||
         handover.version != HANDOVER_VERSION || (message.msg_flags & MSG_CTRUNC) != 0 ||
@@ -270,7 +296,7 @@ bool record_sources_receive(int socket, struct record_sources *ret)
     memcpy(fds, control.space + CMSG_LEN(0), len);
     *ret = (struct record_sources){.ring_bytes = handover.ring_bytes};
     memcpy(ret->groups, fds, sizeof ret->groups);
-    for (size_t i = GROUP_COUNT; i < len / sizeof(int); i++)
+    for (size_t i = GROUPS_IN_ALL; i < len / sizeof(int); i++)
         if (!add_ring(ret, fds[i]))
             return false;
     return true;

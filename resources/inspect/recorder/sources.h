@@ -1,6 +1,6 @@
-/* The kernel's queues from which the recorder process learns who opens which file.
+/* The kernel's queues from which the recorder process learns who opens or writes which file.
  *
- * The daemon opens the queues and turns them on just before it orders a start. The kernel then
+ * The daemon opens the queues and turns them on before it orders a start. The kernel then
  * collects events, whether or not the recorder process runs. No queue can block the process that
  * causes an event: a full queue drops it. Nothing here reads from a disk or asks a file server. */
 #ifndef HOLDFAST_RESOURCES_INSPECT_RECORDER_SOURCES_H
@@ -11,7 +11,7 @@
 
 #include "resources/guardian/cleanup/mount_table.h"
 
-enum { SOURCES_RINGS_MAX = 250, SOURCES_MOUNTS_MAX = 32 };
+enum { SOURCES_RINGS_MAX = 248, SOURCES_MOUNTS_MAX = 32 };
 
 enum source_group {
     /* Events name a directory by its file handle. They hold no reference to a mount. */
@@ -22,10 +22,18 @@ enum source_group {
     GROUP_COUNT
 };
 
+enum source_purpose {
+    SOURCE_OPENS,  /* On only during starts and reloads. */
+    SOURCE_WRITES, /* Always on. Memory file systems are left out. */
+    SOURCE_COUNT
+};
+
+constexpr unsigned GROUPS_IN_ALL = SOURCE_COUNT * GROUP_COUNT;
+
 /* A perf event for each CPU reports forks, exits and new cgroups, and samples page faults to learn
  * the cgroups of processes that exit soon. Without `ring_count`, only /proc is left. */
 struct record_sources {
-    int groups[GROUP_COUNT]; /* fanotify groups. */
+    int groups[SOURCE_COUNT][GROUP_COUNT]; /* fanotify groups. */
     uint32_t ring_count, ring_bytes;
     int rings[SOURCES_RINGS_MAX];
     void *maps[SOURCES_RINGS_MAX]; /* A page of control data, then `ring_bytes`. */
@@ -36,14 +44,23 @@ int record_sources_open(struct record_sources *ret);
 /* Close the queues. The last close of a group waits some milliseconds for the kernel. */
 void record_sources_close(struct record_sources *s);
 
-/* Turn the queues on for the local file systems of `mounts`, except those at or below the
- * directories `skipped`, which end with NULL. Calling it again adds new mounts. `ret_points` gets
- * the mount points of GROUP_OF_HANDLES, borrowed from `mounts`, and then NULL. Returns false if the
- * root file system cannot be watched. */
-bool record_sources_turn_on(const struct record_sources *s, const struct mount_table *mounts,
-                            const char *const *skipped,
-                            const char *ret_points[SOURCES_MOUNTS_MAX + 1]);
-void record_sources_turn_off(const struct record_sources *s);
+/* Set the role MOUNT_HELD for the mounts that the cluster has made, or that lie at or below one of
+ * the directories `points`. */
+void mounts_mark_cluster_storage(struct mount_table *mounts, const struct value *points,
+                                 struct arena *a);
+/* Turn the queues of one purpose, and those of the forks, on for the local file systems of `mounts`
+ * whose role is MOUNT_FOREIGN. Calling it again adds new mounts. `ret_points`, an array in `a`,
+ * gets the mount points of GROUP_OF_HANDLES. Returns false if the root file system cannot be
+ * watched. */
+bool record_sources_turn_on(const struct record_sources *s, enum source_purpose purpose,
+                            const struct mount_table *mounts, struct arena *a,
+                            struct value *ret_points);
+void record_sources_turn_off_opens(const struct record_sources *s);
+
+/* Return whether record_sources_turn_on() covers the file system of `m`. */
+bool mount_is_watched(const struct mount_table *mounts, const struct mount_entry *m);
+/* Get the events that a group reports, as a mask of fanotify. */
+uint64_t source_events(enum source_purpose purpose, enum source_group group);
 
 /* Pass the queues over a Unix socket, as its first message. Both return false on failure. */
 bool record_sources_send(const struct record_sources *s, int socket);

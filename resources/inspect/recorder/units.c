@@ -17,7 +17,7 @@
 
 enum { PROCESSES_MAX = 1024, CGROUPS_MAX = 64, QUERY_MS = 10000, OUTPUT_BYTES_MAX = 1 << 20 };
 
-static void add_cgroup(struct units *u, const char *path)
+void units_add_cgroup(struct units *u, const char *path)
 {
     for (unsigned i = 0; i < u->count; i++)
         if (strcmp(u->cgroups[i], path) == 0)
@@ -26,18 +26,45 @@ static void add_cgroup(struct units *u, const char *path)
         u->cgroups[u->count++] = xstrdup(path);
 }
 
-void units_add_from_driver(struct units *u, const char *top, const char *dir, uint64_t id)
+bool units_contain(const struct units *u, const char *cgroup)
 {
-    char *path = top != NULL ? holds_file_path(dir, id) : NULL;
+    for (unsigned i = 0; cgroup != NULL && i < u->count; i++)
+        if (path_is_within(cgroup, u->cgroups[i]))
+            return true;
+    return false;
+}
+
+static int open_holds(const char *dir, uint64_t id)
+{
+    char *path = holds_file_path(dir, id);
     int fd = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    struct hold hold;
 
     free(path);
+    return fd;
+}
+
+void units_list_held_processes(const char *dir, uint64_t id, struct bytes *pids)
+{
+    int fd = open_holds(dir, id);
+    struct hold hold;
+
+    if (fd < 0)
+        return;
+    for (unsigned at = 0; holds_next(fd, HOLD_PROCESS, &at, &hold);)
+        bytes_append(pids, &(pid_t){hold.process.pid}, sizeof(pid_t));
+    close(fd);
+}
+
+void units_add_from_driver(struct units *u, const char *top, const char *dir, uint64_t id)
+{
+    int fd = top != NULL ? open_holds(dir, id) : -1;
+    struct hold hold;
+
     if (fd < 0)
         return;
     for (unsigned at = 0; holds_next(fd, HOLD_CGROUP, &at, &hold);)
         if (path_is_within(hold.path, top) && strlen(hold.path) > strlen(top))
-            add_cgroup(u, hold.path + strlen(top));
+            units_add_cgroup(u, hold.path + strlen(top));
     close(fd);
 }
 
@@ -58,7 +85,7 @@ static void add_unit(struct units *u, const char *name)
     if (suffix == NULL || strcmp(suffix, ".service") != 0)
         bytes_append_text(&path, ".service");
     bytes_append(&path, "", 1);
-    add_cgroup(u, (const char *)path.data);
+    units_add_cgroup(u, (const char *)path.data);
 }
 
 bool units_add_from_systemctl(struct units *u, pid_t pid)

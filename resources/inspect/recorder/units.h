@@ -15,6 +15,11 @@ struct units {
     unsigned count;
 };
 
+void units_add_cgroup(struct units *u, const char *path);
+/* Return whether `cgroup`, which may be NULL, is one of the cgroups or lies below one. */
+bool units_contain(const struct units *u, const char *cgroup);
+/* Append the processes that the driver of resource `id` has recorded for cleanup, such as QEMU. */
+void units_list_held_processes(const char *dir, uint64_t id, struct bytes *pids);
 /* Add the cgroups that the driver of resource `id` has recorded for cleanup. It records them before
  * it starts a unit. `top` is the mount point of cgroups, and `dir` the monitor's directory. */
 void units_add_from_driver(struct units *u, const char *top, const char *dir, uint64_t id);

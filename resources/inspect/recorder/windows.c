@@ -1,5 +1,4 @@
 /* Opens and closes the windows during which a service's events are noted, and stores its record. */
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,6 +71,8 @@ static void remove_service(struct recording *r, struct service *s)
     while (s->changed_count > 0)
         forget_changed_path(s, 0);
     units_release(&s->units);
+    units_release(&s->containers);
+    written_data_release(&s->written);
     notes_release(&s->notes);
     arena_release(&s->arena);
     free(s->gap_unless_stored);
@@ -90,12 +91,30 @@ static struct service *add_service(struct recording *r, uint64_t id, const struc
     if (defines->len > 0)
         s->defines = *value_copy(&s->arena, defines);
     s->needs_thorough_visit = s->needs_unit_files = true;
-    if (value_is_true(message, "is_watched"))
+    writes_begin(r, s, message);
+    if (service_kind_has_record(s->kind) && value_is_true(message, "is_watched"))
         enter_window(s, WINDOW_STARTING);
-    else
+    else if (service_kind_has_record(s->kind))
         s->gap_unless_stored = xstrdup(value_text(message, "gap"));
     HASH_ADD(by_id, r->by_id, id, sizeof s->id, s);
     return s;
+}
+
+static void end_service(struct recording *r, struct service *s)
+{
+    writes_end(s);
+    printf("ended %" PRIu64 "\n", s->id);
+    remove_service(r, s);
+}
+
+void windows_remove_ended(struct recording *r)
+{
+    struct service *s, *next;
+
+    HASH_ITER(by_id, r->by_id, s, next)
+    if (s->has_ended)
+        end_service(r, s);
+    r->end_count = 0;
 }
 
 void windows_apply_message(struct recording *r, const struct value *message)
@@ -103,8 +122,13 @@ void windows_apply_message(struct recording *r, const struct value *message)
     uint64_t id = value_number(message, "id"), run = value_number(message, "run");
     struct service *s = find_service(r, id);
 
-    if (s != NULL && s->start != value_number(message, "start")) {
-        remove_service(r, s);
+    if (run == 0 && s != NULL) {
+        s->has_ended = true;
+        r->end_count++;
+        return;
+    }
+    if (s != NULL && (s->has_ended || s->start != value_number(message, "start"))) {
+        end_service(r, s);
         s = NULL;
     }
     if (run == 0)
@@ -117,7 +141,11 @@ void windows_apply_message(struct recording *r, const struct value *message)
         s->visit_ms = 0;
     }
     s->online_ms = value_number(message, "online_ms");
+    if (!service_is_below_guardian(s))
+        units_add_from_driver(&s->units, r->cgroups_top, r->dir, s->id);
     set_guardian(r, s, (pid_t)value_number(message, "guardian"));
+    if (s->written.ready_ms == 0 && s->online_ms != 0)
+        writes_on_online(r, s);
     if (value_is_true(message, "is_watched"))
         notes_set_gap(&s->notes, value_text(message, "gap"));
 }
@@ -288,47 +316,20 @@ void windows_on_change(const char *dir, const char *path, enum change what, void
 struct round {
     struct recording *recording;
     struct listeners listeners;
-    struct mount_table mounts;
     struct arena arena;
     struct service *service;
     const struct record_account *account;
 };
 
-static const struct mount_table *round_mounts(struct round *round)
-{
-    if (round->mounts.count == 0)
-        mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &round->arena, &round->mounts);
-    return &round->mounts;
-}
-
-static const struct mount_entry *mount_of(const struct mount_table *t, const char *path)
-{
-    const struct mount_entry *found = NULL;
-
-    for (const struct mount_entry *m = t->entries; m < t->entries + t->count; m++)
-        if (path_is_within(path, m->point) &&
-            (found == NULL || strlen(m->point) >= strlen(found->point)))
-            found = m;
-    return found;
-}
-
 /* Set a gap if the service reads from a file system that is not watched. The cluster's own do not
  * count: they move with the service. */
 static void check_is_watched(struct round *round, const char *path)
 {
-    const struct recording *r = round->recording;
-    const struct mount_table *t = round_mounts(round);
-    const struct mount_entry *m = mount_of(t, path), *root = mount_of(t, "/");
-    const char *skipped = (const char *)r->cluster_mounts.data;
+    const struct mount_table *t = &round->recording->mounts;
+    const struct mount_entry *m = mount_table_containing(t, path);
 
-    if (m == NULL || root == NULL || m->device == root->device)
+    if (m == NULL || m->role != MOUNT_FOREIGN || mount_is_watched(t, m))
         return;
-    for (size_t at = 0; at < r->cluster_mounts.len; at += strlen(skipped + at) + 1)
-        if (path_is_within(path, skipped + at))
-            return;
-    for (unsigned i = 0; i < r->events.mount_count; i++)
-        if (mount_of(t, r->events.mounts[i].point)->device == m->device)
-            return;
     notes_set_gap(&round->service->notes,
                   arena_printf(&round->arena,
                                "below %.200s, only the files that it keeps open are "
@@ -345,15 +346,15 @@ static void on_open_file(const char *path, unsigned use, void *data)
     if (is_machinery(round->recording, path) || (known != NULL && use == RECORD_READ))
         return;
     if (notes_add(&round->service->notes, path, use, round->account, SEEN_OPEN) &&
-        use != RECORD_WRITE && round->recording->events.mounts_are_known)
+        use != RECORD_WRITE)
         check_is_watched(round, path);
 }
 
-static void list_processes(struct recording *r, struct service *s, struct bytes *pids)
+void windows_list_processes(struct recording *r, struct service *s, struct bytes *pids)
 {
     struct tree tree = {0};
 
-    if (s->kind == SERVICE_UNIT)
+    if (!service_is_below_guardian(s))
         units_add_from_driver(&s->units, r->cgroups_top, r->dir, s->id);
     else if (s->guardian != 0)
         tree_collect(&tree, s->guardian, NULL, 0);
@@ -377,16 +378,14 @@ static void visit_processes(struct round *round, struct service *s)
     struct noted_port ports[4 * RECORD_PORTS_MAX];
     [[gnu::cleanup(bytes_release)]] struct bytes list = BYTES_INIT;
 
-    list_processes(r, s, &list);
-    const pid_t *pids = (const pid_t *)(void *)list.data;
-
+    windows_list_processes(r, s, &list);
     round->service = s;
-    for (size_t i = 0; i < MIN(list.len / sizeof *pids, VISITED_PROCESSES_MAX); i++) {
-        if ((round->account = accounts_find_for_process(&r->accounts, pids[i])) == NULL)
+    for (size_t i = 0; i < MIN(pids_count(&list), VISITED_PROCESSES_MAX); i++) {
+        if ((round->account = accounts_find_for_process(&r->accounts, pids_get(&list, i))) == NULL)
             continue;
         if (visit.is_thorough)
             notes_add_worker(&s->notes, round->account);
-        open_files_visit(pids[i], &visit);
+        open_files_visit(pids_get(&list, i), &visit);
     }
     notes_set_ports(&s->notes, ports,
                     listeners_select(&round->listeners, &visit.sockets, ports, COUNT(ports)));
@@ -397,7 +396,8 @@ static void visit_processes(struct round *round, struct service *s)
 
 static void note_definition(struct round *round, struct service *s, const char *path)
 {
-    char *real = path_is_on_local_mounts(round_mounts(round), path) ? realpath(path, NULL) : NULL;
+    char *real =
+        path_is_on_local_mounts(&round->recording->mounts, path) ? realpath(path, NULL) : NULL;
 
     if (real != NULL && !is_machinery(round->recording, real))
         notes_add(&s->notes, real, RECORD_DEFINES, &account_of_root, SEEN_LOADING);
@@ -459,7 +459,7 @@ static void continue_stored_record(struct round *round, struct service *s)
 
     if (notes_load(&s->notes, r->records_dir, s->id, s->run, &r->accounts)) {
         s->needs_thorough_visit = s->needs_unit_files = false;
-        changes_watch(&r->changes, &s->notes, round_mounts(round));
+        changes_watch(&r->changes, &s->notes, &r->mounts);
         report_record(s, true);
     } else {
         notes_set_gap(&s->notes, s->gap_unless_stored);
@@ -482,7 +482,7 @@ static void visit_service(struct round *round, struct service *s)
     s->defines = (struct value){0};
     visit_processes(round, s);
     if (s->needs_thorough_visit)
-        changes_watch(&r->changes, &s->notes, round_mounts(round));
+        changes_watch(&r->changes, &s->notes, &r->mounts);
     s->needs_thorough_visit = false;
     s->visit_ms = clock_slewed_ms() + VISIT_MS;
     if (s->notes.has_changed)
@@ -504,7 +504,7 @@ static void end_reload(struct service *s)
 static void close_window_if_due(const struct recording *r, struct service *s, uint64_t now_ms)
 {
     /* Unread events may show that the service is still loading. */
-    if (r->events.is_cut)
+    if (r->has_unread_opens)
         s->last_new_ms = now_ms;
     switch (s->window) {
     case WINDOW_STARTING:
@@ -543,11 +543,16 @@ uint64_t windows_advance(struct recording *r, bool *ret_is_open)
     for (struct service *s = r->by_id; s != NULL; s = s->by_id.next) {
         close_window_if_due(r, s, now_ms);
         *ret_is_open |= s->window != WINDOW_CLOSED;
-        if (s->window == WINDOW_STARTING || s->online_ms == 0)
-            continue;
-        if (s->visit_ms <= now_ms + VISIT_SLACK_MS && clock_slewed_ms() < now_ms + SLICE_MS)
-            visit_service(&round, s);
-        next_ms = MIN(next_ms, s->visit_ms);
+        bool may_visit = clock_slewed_ms() < now_ms + SLICE_MS;
+
+        if (s->window != WINDOW_STARTING && s->online_ms != 0 && service_kind_has_record(s->kind)) {
+            if (s->visit_ms <= now_ms + VISIT_SLACK_MS && may_visit)
+                visit_service(&round, s);
+            next_ms = MIN(next_ms, s->visit_ms);
+        }
+        uint64_t writes_ms = writes_advance(r, s, may_visit);
+
+        next_ms = MIN(next_ms, writes_ms);
     }
     listeners_release(&round.listeners);
     arena_release(&round.arena);

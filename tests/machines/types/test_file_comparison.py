@@ -273,27 +273,6 @@ def test_a_dependency_excuses_only_what_has_changed_since_its_start(pair):
         "unfit: the file /opt/early is missing"]
 
 
-def test_only_data_stays_behind(pair):
-    files = ["/var/lib/shop/db/a", "/var/lib/shop/b", "/var/log/shop", "/run/shop.state",
-             "/var/cache/shop", "/opt/shop.log", "/srv/disk/data"]
-    pair.both("mkdir -p /var/lib/shop/db /srv/disk")
-    pair.owner.sh(f"echo x | tee {' '.join(files)}")
-    pair.record(dict.fromkeys(files, WRITE), ROOT)
-    assert pair.findings(mounts=["/srv/disk"]) == [
-        "stays-behind: the service writes data to /var/lib/shop, which is on none of its group's "
-        "file systems"]
-    assert not pair.findings(mounts=["/srv/disk"], may_differ=["/var/lib/shop"])
-
-
-@pytest.mark.parametrize("user, writer, is_data", [
-    ("nobody", "root", False), ("nobody", "nobody", True), ("root", "root", True)])
-def test_what_root_prepares_for_a_units_user_is_no_data(pair, user, writer, is_data):
-    pair.both(f"mkdir /var/lib/shop; echo User={user} >/opt/unit")
-    pair.owner.sh(f"echo x >/var/lib/shop/policy; chown {writer} /var/lib/shop/policy")
-    pair.record({"/opt/unit": DEFINES, "/var/lib/shop/policy": WRITE}, ROOT, started_ms=1000)
-    assert [text[:12] for text in pair.findings()] == ["stays-behind"] * is_data
-
-
 @pytest.mark.parametrize("more, is_news", [
     (":", False), ("touch hosts/local/site", True), ("chown root hosts/local", True)])
 def test_a_directory_may_lack_the_empty_ones_that_the_service_makes(pair, more, is_news):
@@ -420,7 +399,3 @@ def test_the_volumes_of_a_container_stand_in_for_a_record(pair):
     terms = {"volumes": ["/srv/db:/db", "/srv/site:/www:z,ro", "/opt/settings:/etc/s", "named:/n"]}
     differs = "differs: the file /opt/settings has other contents than on n1"
     assert pair.findings(**terms, group_started_ms=2 ** 50) == [differs]
-    assert pair.findings(**terms, group_started_ms=1, has_scratch_volumes=True) == [differs]
-    assert pair.findings(**terms, group_started_ms=1) == [
-        differs, "stays-behind: the container's volume /srv/db has new data, and is on none of its "
-        "group's file systems"]

@@ -4,6 +4,7 @@ The root of a machine is an overlay, whose events carry descriptors. /tmp is a t
 an ext4, whose events carry file handles.
 """
 import contextlib
+import re
 import socket
 import subprocess
 
@@ -12,6 +13,7 @@ import pytest
 from hosts import DATA, SOCKET, cluster, wait_for, wait_for_type
 
 READ, RUN, LIST, WRITE, DEFINES, WORKS_IN = 1, 2, 4, 8, 16, 32
+FAN_OPEN = 0x20
 INTERRUPTED = "the recorder was interrupted while it started"
 PLACES = ["/opt/app", "/tmp/app", "/mnt/disk/app"]
 
@@ -87,8 +89,10 @@ def record_of(node, name, until=bool):
 
 
 def marks(node):
-    """The file systems that are being watched."""
-    return node.sh("cat /proc/$(pgrep -x hf-recorder)/fdinfo/* 2>&1 | grep 'fanotify sdev' || :")
+    """The masks of the file systems on which each open is being watched."""
+    text = node.sh("cat /proc/$(pgrep -x hf-recorder)/fdinfo/* 2>&1 || :")
+    return [mask for mask in re.findall(r"fanotify sdev:.* mask:(\w+)", text)
+            if int(mask, 16) & FAN_OPEN]
 
 
 def add_services(node):
