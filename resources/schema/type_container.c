@@ -17,8 +17,9 @@ static const struct measure_word pulls[] = {{"never", 0}, {"missing", 1}, {"alwa
         CREDENTIALS,                                                                               \
         TEXTS("Volumes", "mounts, each SOURCE:TARGET[:OPTIONS]; SOURCE is a path or volume name",  \
               .fault = given_check_volume, ROOT_USES(VOLUME)),                                     \
-        SWITCH("ScratchVolumes", 0,                                                                \
-               "the volumes hold only scratch data: create missing volumes, and do not warn"),     \
+        SWITCH(                                                                                    \
+            "ScratchVolumes", 0,                                                                   \
+            "the volumes hold only scratch data: create missing ones, and delete unmapped ones"),  \
         TEXTS("Ports", "ports or ranges to publish, each [ADDRESS:]OUTSIDE:INSIDE[/udp]",          \
               .fault = given_check_ports, NO_FILE),                                                \
         TEXT("Network", "", "host, none, or the name of a network; empty: the engine's default",   \

@@ -14,8 +14,8 @@
 #include "resources/types/container/state.h"
 #include "resources/types/container/volumes.h"
 
-/* Removal includes the container's anonymous volumes: no later container would find them. */
-#define REMOVAL "?force=1&v=1"
+#define REMOVAL "?force=1"
+#define REMOVAL_WITH_VOLUMES REMOVAL "&v=1"
 
 enum { REMOVE_AGAIN_MS = 100 };
 
@@ -110,17 +110,35 @@ static struct engine_answer create_container(struct driver *d, const json_t *spe
     return call_engine(d, "create the container", "POST", path, spec);
 }
 
-static enum driver_outcome create_and_run_container(struct driver *d, const json_t *spec)
+/* Only the engine knows which volumes are unmapped. So if the new container `id` has any, remove
+ * it, and set *ret_removed: `spec` then maps them. */
+static enum driver_outcome discard_if_volumes_are_unmapped(struct driver *d, const char *id,
+                                                           json_t *spec, bool *ret_removed)
+{
+    json_auto_t *before = json_deep_copy(spec);
+    struct engine_answer a = inspect_container(d, id);
+    json_auto_t *container = json_incref(a.body);
+    enum driver_outcome outcome = a.ok ? volumes_map_unmapped(d, container, spec)
+                                       : fail_with_reply(&a, "find the new container");
+
+    *ret_removed = outcome == DRIVER_DONE && !json_equal(before, spec);
+    if (!*ret_removed)
+        return outcome;
+    a = call_engine(d, "replace the container", "DELETE", api_path(d, id, REMOVAL_WITH_VOLUMES),
+                    nullptr);
+    return a.ok ? DRIVER_DONE : fail_with_reply(&a, "replace the container");
+}
+
+static enum driver_outcome create_and_run_container(struct driver *d, json_t *spec)
 {
     const char *id;
-    enum driver_outcome outcome = image_ensure_present(d);
+    bool is_removed;
     const json_t *warnings;
     struct engine_answer a;
 
     /* A former driver may have left cleanup records for a removed container. */
     container_drop_cleanup_records(d);
-    if (outcome == DRIVER_DONE)
-        outcome = container_create_start_permit(d);
+    enum driver_outcome outcome = container_create_start_permit(d);
     if (outcome != DRIVER_DONE)
         return outcome;
     a = create_container(d, spec);
@@ -133,7 +151,17 @@ static enum driver_outcome create_and_run_container(struct driver *d, const json
     warnings = json_object_get(a.body, "Warnings");
     for (size_t i = 0; i < json_array_size(warnings); i++)
         driver_log("the container engine warns: %s", json_text(json_array_get(warnings, i)));
-    return run_container(d, id);
+    outcome = discard_if_volumes_are_unmapped(d, id, spec, &is_removed);
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    return is_removed ? create_and_run_container(d, spec) : run_container(d, id);
+}
+
+static enum driver_outcome start_new_container(struct driver *d, json_t *spec)
+{
+    enum driver_outcome outcome = image_ensure_present(d);
+
+    return outcome == DRIVER_DONE ? create_and_run_container(d, spec) : outcome;
 }
 
 static enum driver_outcome take_over_container(struct driver *d, const char *id)
@@ -147,24 +175,34 @@ static enum driver_outcome take_over_container(struct driver *d, const char *id)
     return driver_set_answer(DRIVER_DONE, 0, "taken over: the container was already running");
 }
 
+/* Save the data of `container`, and get the query of the request that removes it. */
+static const char *prepare_removal(struct driver *d, json_t *container)
+{
+    json_auto_t *held = json_incref(container);
+
+    volumes_rescue_unmapped(d, held);
+    return driver_number(d, "ScratchVolumes") != 0 ? REMOVAL_WITH_VOLUMES : REMOVAL;
+}
+
 /* The engine may still be busy with a removal that the last stop has not waited for. */
-static struct engine_answer remove_old_container(struct driver *d, const char *id)
+static struct engine_answer remove_old_container(struct driver *d, const char *id,
+                                                 const char *query)
 {
     uint32_t limit_ms = driver_number(d, "StartTimeout");
     uint64_t end_ms = driver_clock_ms() + limit_ms;
     struct engine_answer a =
-        call_engine(d, "remove the previous container", "DELETE", api_path(d, id, REMOVAL), NULL);
+        call_engine(d, "remove the previous container", "DELETE", api_path(d, id, query), NULL);
 
     while (a.status == HTTP_CONFLICT && driver_clock_ms() < end_ms) {
         poll(NULL, 0, REMOVE_AGAIN_MS);
-        a = engine_call_container(d, "DELETE", id, REMOVAL, ENGINE_BRIEF_MS);
+        a = engine_call_container(d, "DELETE", id, query, ENGINE_BRIEF_MS);
     }
     return a;
 }
 
 /* Take over, replace or refuse an existing container of the same name. The engine keeps names
  * unique, so the resource cannot run twice on this node. */
-static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
+static enum driver_outcome start_from_spec(struct driver *d, json_t *spec)
 {
     const char *name = spec_container_name(d), *id;
     struct engine_answer a = inspect_container(d, name);
@@ -172,7 +210,7 @@ static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
     enum spec_match match = spec_match(d, spec, a.body);
 
     if (a.status == HTTP_NOT_FOUND)
-        return create_and_run_container(d, spec);
+        return start_new_container(d, spec);
     if (!a.ok)
         return fail_with_reply(&a, "look for the container");
     if (match == SPEC_FOREIGN || (runs && match == SPEC_SAME_RESOURCE))
@@ -186,10 +224,10 @@ static enum driver_outcome start_from_spec(struct driver *d, const json_t *spec)
         return take_over_container(d, id);
     if (runs)
         driver_log("replacing the container %s, which runs with another configuration", name);
-    a = remove_old_container(d, id);
+    a = remove_old_container(d, id, prepare_removal(d, a.body));
     if (!a.ok && a.status != HTTP_NOT_FOUND)
         return fail_with_reply(&a, "remove the previous container");
-    return create_and_run_container(d, spec);
+    return start_new_container(d, spec);
 }
 
 enum driver_outcome start_container(struct driver *d)
@@ -207,8 +245,6 @@ enum driver_outcome start_container(struct driver *d)
         outcome = volumes_check_present(d, spec);
     if (outcome == DRIVER_DONE)
         outcome = start_from_spec(d, spec);
-    if (outcome == DRIVER_DONE)
-        volumes_warn_if_not_shared(d, spec);
     json_decref(spec);
     return outcome;
 }
@@ -250,8 +286,10 @@ void remove_own_container(struct driver *d, uint32_t limit_ms)
     struct engine_answer a =
         engine_call_container(d, "GET", spec_container_name(d), "/json", limit_ms);
 
+    const char *id = copy_container_id(d, a.body);
+
     if (a.ok && spec_match(d, NULL, a.body) == SPEC_SAME_NODE)
-        a = engine_call_container(d, "DELETE", copy_container_id(d, a.body), REMOVAL, limit_ms);
+        a = engine_call_container(d, "DELETE", id, prepare_removal(d, a.body), limit_ms);
     if (!a.ok && a.status != HTTP_NOT_FOUND) {
         driver_log("cannot remove the container yet: %s", a.text);
         return;

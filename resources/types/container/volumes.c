@@ -1,14 +1,18 @@
 #include "resources/types/container/volumes.h"
 
 #include <errno.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/format/shell_quote.h"
+#include "base/text.h"
 #include "resources/types/container/engine.h"
-#include "resources/types/container/spec.h"
 
-enum { TOPIC_LOCAL, TOPIC_ANONYMOUS };
+constexpr size_t RANDOM_NAME_BYTES = 64;
 
 struct volume {
     const char *source; /* A path or a volume name; NULL ends the list. */
@@ -104,62 +108,122 @@ enum driver_outcome volumes_check_present(struct driver *d, const json_t *spec)
     return outcome;
 }
 
-/* VolumesFrom adds another container's volumes, which outlive this container. */
-static bool volume_is_anonymous(struct driver *d, const json_t *spec, const char *name)
+/* ---------------------------------------------------------- unmapped volumes */
+
+/* VolumesFrom adds the volumes of another container, which keeps them. */
+static bool is_borrowed(struct driver *d, const json_t *container, const char *name)
 {
-    for (const struct volume *v = list_volumes(d, spec); v->source != NULL; v++)
-        if (strcmp(v->source, name) == 0)
-            return false;
-    return json_array_size(json_nested(spec, "HostConfig", "VolumesFrom")) == 0;
+    const char *filter = arena_printf(&d->call, "{\"volume\":[\"%s\"]}", name);
+    const struct engine_request users = {
+        .method = "GET",
+        .path = arena_printf(&d->call, "/containers/json?all=1&filters=%s",
+                             engine_url_escape(filter, &d->call)),
+        .limit_ms = ENGINE_BRIEF_MS,
+    };
+
+    return json_array_size(json_nested(container, "HostConfig", "VolumesFrom")) > 0 &&
+           json_array_size(engine_call_api(d, &users).body) != 1;
 }
 
-static bool is_local_volume(struct driver *d, const char *name)
+/* Return whether the engine has made up the volume of `mount`, and it may get data to keep. */
+static bool is_unmapped(struct driver *d, const json_t *container, const json_t *mount)
 {
-    struct engine_answer a = inspect_volume(d, name);
+    const char *name = json_text(json_object_get(mount, "Name"));
+    bool has_random_name = strspn(name, "0123456789abcdef") == RANDOM_NAME_BYTES;
+    bool is_given = strstr(driver_text(d, "Options"), name) != nullptr;
 
-    return a.ok && is_local_storage(json_text(json_object_get(a.body, "Driver")),
-                                    json_object_get(a.body, "Options"));
+    for (const char **volume = driver_list_property(d, "Volumes"); *volume != nullptr; volume++)
+        is_given |= text_starts_with(*volume, name);
+    return has_random_name && !is_given && json_is_true(json_object_get(mount, "RW")) &&
+           driver_number(d, "ScratchVolumes") == 0 && !is_borrowed(d, container, name);
 }
 
-static const char *list_append(const char *list, const char *item, struct arena *a)
+/* Get the directory for the data of an unmapped volume, and create its parent. The last component
+ * also names the volume. Several nodes may share one engine, so the node's directory counts. */
+static const char *prepare_data_path(struct driver *d, const json_t *mount)
 {
-    return list != NULL ? arena_printf(a, "%s, %s", list, item) : item;
+    /* The source is ENGINE/volumes/NAME/_data. */
+    char *source = arena_strdup(&d->call, json_text(json_object_get(mount, "Source")));
+    const char *parent =
+        arena_printf(&d->call, "%s/holdfast-volumes", dirname(dirname(dirname(source))));
+    const char *key =
+        arena_printf(&d->call, "%s:%s", d->dir, json_text(json_object_get(mount, "Destination")));
+
+    mkdir(parent, 0700);
+    return arena_printf(&d->call, "%s/holdfast-%" PRIu64 "-%016" PRIx64, parent, d->id,
+                        digest_bytes(key, strlen(key)));
 }
 
-void volumes_warn_if_not_shared(struct driver *d, const json_t *spec)
+/* Add a volume to `spec`, in place of a mount without a source that Options has for `target`. */
+static void mount_volume(json_t *spec, const char *name, const char *target)
 {
-    uint32_t limit_ms = driver_number(d, "StartTimeout");
-    const char *local = NULL, *anonymous = NULL;
+    json_t *binds = json_nested(spec, "HostConfig", "Binds");
+    json_t *mounts = json_nested(spec, "HostConfig", "Mounts");
 
-    if (driver_number(d, "ScratchVolumes") != 0)
-        return;
-    driver_progress(limit_ms, "the container engine to list the container's volumes");
-    struct engine_answer a =
-        engine_call_container(d, "GET", spec_container_name(d), "/json", limit_ms);
-    json_t *mounts = json_incref(json_object_get(a.body, "Mounts"));
+    for (size_t i = json_array_size(binds); i-- > 0;)
+        if (strcmp(json_text(json_array_get(binds, i)), target) == 0)
+            json_array_remove(binds, i);
+    for (size_t i = json_array_size(mounts); i-- > 0;)
+        if (strcmp(json_text(json_object_get(json_array_get(mounts, i), "Target")), target) == 0)
+            json_array_remove(mounts, i);
+    json_array_append_new(
+        mounts, json_pack("{ss ss ss}", "Type", "volume", "Source", name, "Target", target));
+}
+
+static enum driver_outcome map_volume(struct driver *d, const json_t *mount, json_t *spec)
+{
+    struct engine_answer a = inspect_volume(d, json_text(json_object_get(mount, "Name")));
+    const char *target = json_text(json_object_get(mount, "Destination"));
+
+    if (!a.ok)
+        return fail_with_reply(&a, arena_printf(&d->call, "find the volume for %s", target));
+    if (!is_local_storage(json_text(json_object_get(a.body, "Driver")),
+                          json_object_get(a.body, "Options")))
+        return DRIVER_DONE; /* Options has told the engine where the data is. */
+    const char *path = prepare_data_path(d, mount), *name = strrchr(path, '/') + 1;
+    if (mkdir(path, 0755) != 0 && errno != EEXIST)
+        return driver_fail(error_from_errno(errno), "cannot create %s: %s", path, strerror(errno));
+    json_auto_t *volume = json_pack("{ss s{ss ss ss}}", "Name", name, "DriverOpts", "type", "none",
+                                    "o", "bind", "device", path);
+
+    a = engine_call_api(d, &(struct engine_request){.method = "POST",
+                                                    .path = "/volumes/create",
+                                                    .body = volume,
+                                                    .limit_ms = driver_number(d, "StartTimeout")});
+    if (!a.ok)
+        return fail_with_reply(&a, arena_printf(&d->call, "create the volume for %s", target));
+    mount_volume(spec, name, target);
+    driver_log("the data of the volume %s is in %s", target, path);
+    return DRIVER_DONE;
+}
+
+enum driver_outcome volumes_map_unmapped(struct driver *d, const json_t *container, json_t *spec)
+{
+    const json_t *mounts = json_object_get(container, "Mounts");
+    enum driver_outcome outcome = DRIVER_DONE;
+
+    for (size_t i = 0; i < json_array_size(mounts) && outcome == DRIVER_DONE; i++)
+        if (is_unmapped(d, container, json_array_get(mounts, i)))
+            outcome = map_volume(d, json_array_get(mounts, i), spec);
+    return outcome;
+}
+
+/* STORED(0.5.0): its containers have anonymous volumes. */
+void volumes_rescue_unmapped(struct driver *d, const json_t *container)
+{
+    const json_t *mounts = json_object_get(container, "Mounts");
+
     for (size_t i = 0; i < json_array_size(mounts); i++) {
         const json_t *mount = json_array_get(mounts, i);
-        const char *name = json_text(json_object_get(mount, "Name"));
+        const char *source = json_text(json_object_get(mount, "Source"));
+        bool is_local = is_local_storage(json_text(json_object_get(mount, "Driver")), nullptr);
 
-        if (strcmp(json_text(json_object_get(mount, "Type")), "volume") != 0 ||
-            !json_is_true(json_object_get(mount, "RW")) || !is_local_volume(d, name))
+        if (!is_local || !is_unmapped(d, container, mount))
             continue;
-        if (volume_is_anonymous(d, spec, name))
-            anonymous =
-                list_append(anonymous, json_text(json_object_get(mount, "Destination")), &d->call);
+        const char *path = prepare_data_path(d, mount);
+        if (rename(source, path) == 0)
+            mkdir(source, 0755); /* The engine expects it. */
         else
-            local = list_append(local, name, &d->call);
+            driver_log("cannot move %s to %s, so it stays: %s", source, path, strerror(errno));
     }
-    if (local != NULL)
-        driver_report_notice(TOPIC_LOCAL, NOTICE_WARNING,
-                             "data in local volumes (%s) do not follow the group to another node: "
-                             "use shared storage, or set ScratchVolumes=on",
-                             local);
-    if (anonymous != NULL)
-        driver_report_notice(
-            TOPIC_ANONYMOUS, NOTICE_WARNING,
-            "data in anonymous volumes (%s) are deleted when the container stops: "
-            "copy them to shared storage and add that to Volumes, or set ScratchVolumes=on",
-            anonymous);
-    json_decref(mounts);
 }

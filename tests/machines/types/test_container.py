@@ -10,7 +10,7 @@ import pytest
 from engines import IMAGE, Engine
 from hosts import cluster, wait_for
 from paths import TOP
-from reports import lack, wait_for_warning, warning
+from reports import lack
 
 long = pytest.mark.long
 KINDS = [pytest.param(kind, marks=[*marks, pytest.mark.skipif(bool(engines.why_not(kind)),
@@ -318,13 +318,63 @@ def test_a_missing_volume_is_refused_unless_it_may_start_empty(engine):
     box.online()
 
 
-def test_volumes_whose_data_would_be_lost_are_warned_of(engine):
-    create_volume(engine, "stays")
-    create_volume(engine, "follows", type="none", o="bind", device="/shared")
-    box = Box(engine, Volumes={"/cache": {}},
-              HostConfig={"Binds": ["stays:/a", "follows:/b"]}).online()
-    wait_for_warning(box.node, box.name, "anonymous volumes (/cache)")
-    assert "local volumes (stays)" in warning(box.node, box.name)
+# Counts its starts in a volume, and shows the count outside.
+COUNTER = "echo start >>/data/starts; cat /data/starts >/box/starts; sleep NUMBER & wait"
+
+
+def image_with_volume(engine):
+    """Its volume belongs to the user 1000, and has a first line."""
+    engine.host.sh(f"""cd /tmp; rm -rf seeded; cp -a image seeded; mkdir seeded/data
+        echo seed >seeded/data/starts; chown -R 1000 seeded/data
+        tar -C seeded -c . | {engine.kind} import -c 'VOLUME /data' - localhost/seeded:1""")
+    return "Image=localhost/seeded:1"
+
+
+def test_the_data_of_an_images_volume_outlasts_every_removal(engine):
+    box = Box(engine, image_with_volume(engine), "User=1000", "StopTimeout=0",
+              script="touch /data/new || exit; " + COUNTER).online()
+    box.do("offline", "--wait")
+    engine.host.sh(f"{engine.kind} system prune --force --volumes")
+    box.do("set", "Environment=A=b")
+    box.online()
+    engine.host.sh(f"kill -KILL {box.sleepers()[0]}")
+    box.wait("Failed")
+    box.online()
+    assert (box.folder / "starts").read_text().split() == ["seed", "start", "start", "start"]
+    box.do("offline", "--wait")
+    box.do("delete")
+    assert engine.host.sh("cat $(find /var/lib/docker /var/lib/containers "
+                          "-path '*/holdfast-volumes/*' -name starts) | wc -l") == "4"
+
+
+@pytest.mark.parametrize(("properties", "options", "starts"), [
+    ([], {"HostConfig": {"Mounts": [{"Type": "volume", "Target": "/data"}]}}, 2),
+    (["ScratchVolumes=on"], {"Volumes": {"/data": {}}}, 1),
+])
+def test_an_unmapped_volume_is_kept_unless_it_is_scratch(engine, properties, options, starts):
+    box = Box(engine, "StopTimeout=0", *properties, script=COUNTER, **options).online()
+    box.do("offline", "--wait")
+    assert box.online().starts() == starts
+
+
+def test_the_anonymous_volume_of_an_older_container_is_reused(engine):
+    """Version 0.5.0 made containers like this one."""
+    box = Box(engine, script=COUNTER, Volumes={"/data": {}})
+    engine.host.sh(f"""{engine.kind} run --name {box.container} --network none --volume /data \\
+        --label holdfast.resource={box.name} --label holdfast.folder=/var/lib/holdfast \\
+        {IMAGE} /bin/sh -c 'echo old >/data/starts'""")
+    box.online()
+    assert (box.folder / "starts").read_text().split() == ["old", "start"]
+
+
+@pytest.mark.parametrize("network", ["host", "none"])
+def test_a_container_has_its_host_name(engine, network):
+    engine.host.sh("echo '192.0.2.1 first' >>/etc/hosts")
+    box = Box(engine, "HostName=first", f"Network={network}", script=(
+        "cat /proc/sys/kernel/hostname /etc/hosts >/box/seen; sleep NUMBER & wait")).online()
+    seen = (box.folder / "seen").read_text()
+    assert seen.split()[0] == "first"
+    assert re.findall(r"(?m)^(\S+)[ \t]+first$", seen)[:1] in ([], ["127.0.0.1"]), seen
 
 
 # ------------------------------------------------------ other engines' habits
