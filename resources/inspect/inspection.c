@@ -193,6 +193,22 @@ const char *inspect_hosts_file(struct inspector *in)
     return text != NULL ? text : "";
 }
 
+static bool has_first_label(const char *name, const char *other)
+{
+    size_t len = strcspn(name, ".");
+
+    return len == strcspn(other, ".") && strncasecmp(name, other, len) == 0;
+}
+
+bool host_is_this_machine(const char *name)
+{
+    char own_name[256] = "";
+
+    gethostname(own_name, sizeof own_name - 1);
+    return has_first_label(name, own_name) || has_first_label(name, "localhost") ||
+           name_is_in_list(name, "localhost4 localhost6 ip6-localhost ip6-loopback");
+}
+
 uint64_t hosts_file_find(const char *hosts, const char *name)
 {
     uint64_t sum = 0; /* The order of the lines does not count. */
@@ -309,7 +325,8 @@ struct description inspect_standby(struct inspector *in, const struct descriptio
             d.paths[i].facts.traits |= TRAIT_IN_LOADER_CACHE;
     }
     for (uint32_t i = 0; i < d.host_count; i++)
-        d.hosts[i].addresses = hosts_file_find(hosts, d.hosts[i].name);
+        if (!host_is_this_machine(d.hosts[i].name))
+            d.hosts[i].addresses = hosts_file_find(hosts, d.hosts[i].name);
     local_ports_inspect(in->ports, d.ports, d.port_count);
     return d;
 }

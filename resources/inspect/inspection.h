@@ -25,6 +25,8 @@ void inspect_paths(struct inspector *in, struct description *d, const struct ide
 bool inspect_loader_cache(struct inspector *in, const char *path);
 /* Get the text of /etc/hosts without its comments, in the arena. */
 const char *inspect_hosts_file(struct inspector *in);
+/* Each node has its own addresses for such a name, so they are not compared. */
+bool host_is_this_machine(const char *name);
 /* Get the `addresses` of struct described_host. */
 uint64_t hosts_file_find(const char *hosts, const char *name);
 

@@ -705,20 +705,10 @@ static void describe_ports(const struct service_view *v, struct description *d)
     }
 }
 
-static bool has_first_label(const char *name, const char *other)
-{
-    size_t len = strcspn(name, ".");
-
-    return len == strcspn(other, ".") && strncasecmp(name, other, len) == 0;
-}
-
-/* Each node has its own names for loopback. */
 static void describe_hosts(const struct service_view *v, struct description *d)
 {
     const char *hosts = inspect_hosts_file(v->in);
-    char own_name[256] = "";
 
-    gethostname(own_name, sizeof own_name - 1);
     d->hosts = arena_alloc(v->in->a, HOSTS_MAX * sizeof *d->hosts);
     char *lines = arena_strdup(v->in->a, hosts);
     for (unsigned count = 0; lines != NULL && count < 1000; count++) {
@@ -729,9 +719,7 @@ static void describe_hosts(const struct service_view *v, struct description *d)
             strcmp(address, "127.0.1.1") == 0)
             continue;
         while ((name = strtok_r(NULL, " \t\r", &rest)) != NULL && d->host_count < HOSTS_MAX)
-            if (!has_first_label(name, own_name) && !has_first_label(name, "localhost") &&
-                !name_is_in_list(name, "localhost4 localhost6 ip6-localhost ip6-loopback") &&
-                mentions_find_word(&v->mentions, name) != NULL)
+            if (!host_is_this_machine(name) && mentions_find_word(&v->mentions, name) != NULL)
                 d->hosts[d->host_count++] =
                     (struct described_host){name, hosts_file_find(hosts, name)};
     }

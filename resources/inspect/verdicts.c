@@ -49,7 +49,8 @@ static bool is_accepted(const struct comparison *c, enum finding_kind kind, cons
 #define REPORT(c, kind, path, ...) \
     (is_accepted(c, kind, path) ? (void)0 : NOTE(c, kind, path, __VA_ARGS__))
 /* The remedy that is a command. Its words must be quoted for a shell. */
-#define RUN(c, format, ...) arena_printf((c)->out->a, "run `" format "`" __VA_OPT__(, ) __VA_ARGS__)
+#define RUN(c, format, ...) \
+    arena_printf((c)->out->a, "on the standby, run `" format "`" __VA_OPT__(, ) __VA_ARGS__)
 
 /* tar keeps links, modes and the names of owners. The path passes through two shells. */
 static const char *copy_from_owner(const struct comparison *c, const char *path)
@@ -107,6 +108,13 @@ static int find_misnumbered(const struct comparison *c, bool is_group, const cha
     return -1;
 }
 
+static bool has_warning_as_owner(const struct comparison *c, bool is_group, const char *name)
+{
+    int position = find_misnumbered(c, is_group, name);
+
+    return position >= 0 && c->owners->file_owners[position].is_needed;
+}
+
 /* The files that an account owns on the node's own disks must follow it to its new number. */
 static const char *format_renumbering(const struct comparison *c, int position, bool has_group)
 {
@@ -128,36 +136,28 @@ static const char *format_renumbering(const struct comparison *c, int position, 
 static void compare_file_owner(struct comparison *c, const char *name)
 {
     int user = find_misnumbered(c, false, name), group = find_misnumbered(c, true, name);
-    const char *cure = "", *rival = nullptr;
-    bool is_needed = false;
+    int first = user >= 0 ? user : group;
 
-    if (user < 0 && group < 0)
+    if (first < 0)
         return;
-    for (const int *i = (int[]){group, user}, *end = i + 2; i < end; i++) {
-        if (*i < 0)
-            continue;
-        cure = arena_printf(c->out->a, "%s%s%s", cure, cure[0] != '\0' ? " && " : "",
-                            format_renumbering(c, *i, cure[0] != '\0'));
-        is_needed |= c->owners->file_owners[*i].is_needed;
-        rival = c->own->file_owners[*i].rival != nullptr ? c->own->file_owners[*i].rival : rival;
-    }
-    const struct described_owner *there = &c->owners->file_owners[user >= 0 ? user : group];
-    uint32_t id = c->own->file_owners[user >= 0 ? user : group].id;
+    const struct described_owner *there = &c->owners->file_owners[first],
+                                 *here = &c->own->file_owners[first];
+    bool is_both = user >= 0 && group >= 0;
+    const char *cure = RUN(c, "%s%s%s", is_both ? format_renumbering(c, group, false) : "",
+                           is_both ? " && " : "", format_renumbering(c, first, is_both));
+    const char *rival =
+        here->rival == nullptr && is_both ? c->own->file_owners[group].rival : here->rival;
 
-    cure = RUN(c, "%s", cure);
-    NOTE(c, is_needed ? FINDING_UNFIT : FINDING_DIFFERS, "",
-         rival != nullptr ? arena_printf(c->out->a, "give %s another number, then %s", rival, cure)
-                          : cure,
-         "the %s %s %s, but its files in %s have the %s %u", user >= 0 ? "user" : "user group",
-         name, id == 0 ? "does not exist" : arena_printf(c->out->a, "has the number %u", id),
+    if (rival != nullptr)
+        cure = arena_printf(c->out->a, "give %s another number; then, %s", rival, cure);
+    NOTE(c,
+         has_warning_as_owner(c, false, name) || has_warning_as_owner(c, true, name)
+             ? FINDING_UNFIT
+             : FINDING_DIFFERS,
+         "", cure, "the %s %s %s, but its files in %s have the %s %u",
+         user >= 0 ? "user" : "user group", name,
+         here->id == 0 ? "does not exist" : arena_printf(c->out->a, "has the number %u", here->id),
          there->storage, user >= 0 ? "UID" : "GID", there->id);
-}
-
-static bool has_warning_as_owner(const struct comparison *c, bool is_group, const char *name)
-{
-    int position = find_misnumbered(c, is_group, name);
-
-    return position >= 0 && c->owners->file_owners[position].is_needed;
 }
 
 static void compare_groups(struct comparison *c, const struct described_account *there,
@@ -358,7 +358,7 @@ static void judge_kind(struct comparison *c, struct pair *p)
              p->subject->role != ROLE_LINK &&
              (p->subject->role != ROLE_OUTPUT_FILE || p->here->kind == PATH_DIRECTORY))
         REPORT(c, severity(p), p->subject->path,
-               arena_printf(c->out->a, "remove it, and %s", cure_absence(c, p, p->subject->path)),
+               arena_printf(c->out->a, "remove it; then %s", cure_absence(c, p, p->subject->path)),
                "%s is not a %s, unlike on %s", p->subject->path, noun(p), c->owner);
     else
         return;
@@ -378,11 +378,12 @@ static void judge_empty_directory(struct comparison *c, struct pair *p)
     if (p->here->kind != PATH_DIRECTORY || (p->here->traits & ~p->there->traits & TRAIT_EMPTY) == 0)
         return;
     if (!has_finding_within(c, p->subject->path))
-        REPORT(c, FINDING_DIFFERS, p->subject->path,
-               arena_printf(c->out->a,
-                            "if clients change it, keep it on a file system of the group; else %s",
-                            copy_from_owner(c, p->subject->path)),
-               "the directory %s is empty, unlike on %s", p->subject->path, c->owner);
+        REPORT(
+            c, FINDING_DIFFERS, p->subject->path,
+            arena_printf(c->out->a,
+                         "if clients change it, keep it on a file system of the group; if not, %s",
+                         copy_from_owner(c, p->subject->path)),
+            "the directory %s is empty, unlike on %s", p->subject->path, c->owner);
     for (struct pair *q = c->pairs; q < c->end; q++)
         q->is_settled |= q->here->kind == PATH_MISSING && has_use(q, USE_UNSURE) &&
                          path_is_within(q->subject->path, p->subject->path);
@@ -480,7 +481,7 @@ static void judge_lost_ability(struct comparison *c, struct pair *p)
     if (p->here->kind != PATH_FILE || p->subject->role == ROLE_OUTPUT_FILE)
         return;
     if ((p->there->traits & ~p->here->traits & TRAIT_IN_LOADER_CACHE) != 0)
-        REPORT(c, FINDING_UNFIT, path, "run `ldconfig`",
+        REPORT(c, FINDING_UNFIT, path, RUN(c, "ldconfig"),
                "unlike on %s, the dynamic loader's cache lacks the library %s", c->owner, path);
     if (p->subject->role != ROLE_INPUT)
         return;

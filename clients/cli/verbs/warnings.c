@@ -52,17 +52,40 @@ void warnings_read(struct warnings *w, struct cli *cli, const struct value *stat
     warnings_add(w, no_list);
 }
 
+/* List the later nodes with the same defects as `one`, each after a comma. Returns NULL if an
+ * earlier warning stands for `one`. */
+static const char *list_equal_nodes(const struct warnings *w, const struct warning *one,
+                                    struct arena *a)
+{
+    const char *nodes = "";
+
+    for (const struct warning *other = w->items; other < w->items + w->count; other++) {
+        if (other == one || !defects_are_equal(one->item, other->item))
+            continue;
+        if (other < one)
+            return nullptr;
+        nodes = arena_printf(a, "%s, %s", nodes,
+                             value_text(value_get(other->item, "defects")->items, "node"));
+    }
+    return nodes;
+}
+
 void warnings_print(const struct warnings *w, const struct cli *cli, struct arena *a)
 {
-    for (unsigned i = 0; i < w->count; i++) {
-        const struct warning *one = &w->items[i];
-        const char *line = arena_printf(a, "! %s%s%s", one->text, one->remedy == NULL ? "" : ": ",
-                                        one->remedy == NULL ? "" : one->remedy);
+    for (const struct warning *one = w->items; one < w->items + w->count; one++) {
+        const char *nodes = list_equal_nodes(w, one, a);
+
+        if (nodes == nullptr)
+            continue;
+        const char *line =
+            arena_printf(a, "! %s%s%s%s", one->text,
+                         nodes[0] != '\0' ? arena_printf(a, " (also on%s)", nodes + 1) : "",
+                         one->remedy == NULL ? "" : ": ", one->remedy == NULL ? "" : one->remedy);
         fprintf(
             cli->io->out, "%s\n",
             style_text(cli, a, one->urgent ? STYLE_BAD : STYLE_BUSY, style_pages(cli, a, line)));
         for (const struct value *d = NULL; (d = defect_next_beyond_text(one->item, d)) != NULL;)
-            fprintf(cli->io->out, "  %s\n", defect_format(one->item, d, a));
+            fprintf(cli->io->out, "  %s\n", defect_format(one->item, d, nodes, a));
         if (value_number(one->item, "defects_omitted") > 0)
             fprintf(cli->io->out, "  %s\n", defects_format_omitted(one->item, a));
         if (one->reaction != NULL)

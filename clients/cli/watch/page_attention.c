@@ -38,7 +38,7 @@ static void draw_warning_details(const struct value *item, struct sheet *s)
         sheet_wrap(s, 2, INK_PLAIN, arena_printf(s->arena, " Holdfast %s.", does));
     for (const struct value *d = NULL; (d = defect_next_beyond_text(item, d)) != NULL;) {
         sheet_new_line(s, 2);
-        sheet_wrap(s, 4, INK_PLAIN, defect_format(item, d, s->arena));
+        sheet_wrap(s, 4, INK_PLAIN, defect_format(item, d, "", s->arena));
     }
     if (value_number(item, "defects_omitted") > 0) {
         sheet_new_line(s, 2);

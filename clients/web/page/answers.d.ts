@@ -312,6 +312,7 @@ declare namespace answers {
         node?: string;
         path?: string;
         text?: string;
+        remedy?: string;
         accept?: string;
         in_text?: boolean;
     }

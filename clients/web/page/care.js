@@ -59,7 +59,8 @@ function peersView() {
 /** @type {(item: Item) => View} */
 function defectsView({ defects, defects_omitted: omitted }) {
     const lines = (defects ?? []).filter(defect => !defect.in_text)
-        .map(({ group, resource, node, text }) => `${group}/${resource} on ${node}: ${text}`);
+        .map(({ group, resource, node, text, remedy }) =>
+            `${group}/${resource} on ${node}: ${text}${remedy ? `: ${remedy}` : ''}`);
 
     if (omitted)
         lines.push(`And ${omitted} more, which a validation lists`);

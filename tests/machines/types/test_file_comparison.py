@@ -5,9 +5,11 @@ import re
 import shutil
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 
+import hanging_mount
 import msgpack
 import pytest
 from hosts import BUILD
@@ -379,6 +381,23 @@ def test_a_file_system_that_hangs_is_a_finding(pair):
                            "-o fd=9,rootmode=40000,user_id=0,group_id=0 x /srv/remote")
     assert pair.findings() == [
         "unfit: the file system at /srv/remote does not respond, or has an error"]
+
+
+def test_storage_that_hangs_keeps_one_process_and_no_description_waiting(pair):
+    pair.record({})
+    request = {"dir": f"{pair.owner.top}/data/observed",
+               "resources": [{"id": 1, "mounts": ["/srv"]}]}
+    (pair.owner.top / "opt/request").write_bytes(msgpack.packb(request))
+    said = pair.owner.sh(f"""mkfifo /opt/hold
+        {sys.executable} {hanging_mount.__file__} /srv unkillable cached </opt/hold >/opt/said &
+        exec 9>/opt/hold; until [ -s /opt/said ]; do sleep 0.1; done
+        for _ in 1 2 3; do
+            {BUILD}/holdfast-monitor describe-files </opt/request | grep -ac specification
+        done
+        for task in /proc/[0-9]*; do
+            readlink $task/fd/3 || :
+        done | grep -c {pair.owner.top}/data/observed/owners""")
+    assert said.split() == [b"1"] * 4
 
 
 def test_files_that_are_opened_only_later_are_compared_too(pair):
