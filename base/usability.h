@@ -16,6 +16,8 @@
 #define NOTICE_NOT_USABLE "not usable: "
 /* Before `cluster update-level`, the node of a service that needs more than the lease says so. */
 #define NOTICE_WILL_WAIT "after update-level, its failover waits for fencing"
+/* Likewise for a service that has written data to the node's own disk. */
+#define NOTICE_WILL_STAY "after update-level, it stays on this node, whose own disk has its data"
 
 /* Find the notice that begins with `prefix` in a resource's joined `notices`, which may be NULL.
  * Returns all that follows the prefix, or NULL. */

@@ -7,6 +7,7 @@
 #include "groupmgr/state/nodes/network.h"
 #include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/placement/move_check.h"
+#include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/resources/role.h"
@@ -108,6 +109,8 @@ static const char *known_lack(const struct resource *r, const struct node *n)
         return "its interface has no link";
     if (interface_is_dead_port(on))
         return "its interface reaches no other node";
+    if (resource_fitness_on(r, n) == FITNESS_LACKS_STORAGE)
+        return "a mount with its data is missing";
     return node_list_contains(n->id, r->refused, r->refused_count)
                ? "its last start on this node has failed"
                : NULL;

@@ -23,6 +23,7 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/next_stop.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/transition.h"
@@ -239,6 +240,9 @@ static void start(struct cluster *c, struct resource_record *r)
                        "not started: set Of to the resource whose copy is to be promoted");
     else if (resource_may_start_here(r))
         resource_enter(c, r, RESOURCE_ONLINE_PENDING, r->plan_cause);
+    else if (!resource_has_data_on_owner(res))
+        resource_fails(c, r, CAUSE_CANNOT_ONLINE_HERE, ERROR_HOST_NODE_NOT_RESOURCE_OWNER,
+                       "not started: its data is on another node's own disk");
     else if (resource_possible_on(res, res->group->owner))
         resource_fails(c, r, CAUSE_CANNOT_ONLINE_HERE, ERROR_CLUSTER_RESTYPE_NOT_SUPPORTED,
                        "not started: the node no longer has its type");

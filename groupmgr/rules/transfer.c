@@ -28,6 +28,7 @@
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/set_state.h"
 #include "groupmgr/state/transition.h"
 
@@ -232,6 +233,8 @@ void group_change_owner(struct cluster *c, struct group_record *g, struct node_r
         return;
     }
     snprintf(text, sizeof text, "owner was %s", g->owner->node.name);
+    for (unsigned i = 0; i < g->group.resource_count; i++)
+        data_places_follow_owner(c, resource_record(g->group.resources[i]), &owner->node);
     group_book(g, owner);
     timer_set(c, &g->rescue, 0); /* The group no longer waits for its old owner. */
     assign_fencing_token(c, g);
@@ -335,11 +338,31 @@ static struct node_record *transfer_host(struct cluster *c, struct group_record 
     return d.host;
 }
 
+/* Let the move of `g` fail if data has turned up since it began, which its target lacks. */
+static void fail_move_of_pinned_group(struct cluster *c, struct group_record *g)
+{
+    struct operation *op = &g->group.operation;
+    const struct node_record *target = find_node(c, op->target);
+
+    if (op->kind != OPERATION_MOVE || op->code != 0 || target == nullptr)
+        return;
+    const struct data_pin pin = group_data_missing_on(&g->group, &target->node);
+
+    if (pin.resource == nullptr)
+        return;
+    record_refused_move(c, &g->group, pin.resource,
+                        data_pin_text_with_remedy(&pin, &(struct phrase){}));
+    transfer_turn_back(c, g, g->owner, ERROR_NODE_CANT_HOST_RESOURCE);
+}
+
 void continue_move_on_target(struct cluster *c, struct group_record *g)
 {
     INVARIANT(operation_is_leaving(g) && !group_has_pending_resource(g));
 
     struct node_record *host = transfer_host(c, g);
+
+    if (host == g->owner)
+        fail_move_of_pinned_group(c, g);
     enum cause cause = g->group.operation.cause;
 
     operation_set_target(c, g, host);

@@ -139,6 +139,14 @@ enum report_event {
     REPORT_UNMANAGED_STOP, /* See unmanaged.h. */
     /* `code` says whether the service of the Online resource is down. From level 8 on. */
     REPORT_DOWN_IN_MAINTENANCE,
+    /* `code` and `text` are a place of the resource's data: state/resources/data_places.h.
+     * `operation` is ignored. From level 8 on. */
+    REPORT_DATA_PLACE,
+    /* The resource has no data any more at the path `text` of the owner's own disk. */
+    REPORT_DATA_GONE,
+    /* `code` is the enum fitness of the reporting node: state/placement/refused_nodes.h. Any node
+     * may say so; `operation` is ignored. From level 8 on. */
+    REPORT_FITNESS,
     REPORT_EVENT_END
 };
 enum { REPORT_GUARD_BITS = 8 };

@@ -191,6 +191,7 @@ void life_fields(const struct life_facts *life, struct field_writer *w)
     field_uint(w, "machine", life->machine);
     field_uint(w, "boot", life->boot);
     field_uint(w, "folder", life->folder);
+    field_uint(w, "root", life->root);
     field_bool(w, "direct", life->direct);
 }
 
@@ -200,6 +201,7 @@ void life_read(struct field_reader *r, struct life_facts *ret)
     ret->machine = read_uint(r, "machine", UINT64_MAX);
     ret->boot = read_uint(r, "boot", UINT64_MAX);
     ret->folder = read_uint(r, "folder", UINT64_MAX);
+    ret->root = read_uint(r, "root", UINT64_MAX);
     ret->direct = read_bool(r, "direct");
 }
 

@@ -276,6 +276,7 @@ enum cause {
     CAUSE_UNMANAGED_STOPPED, /* unmanaged.h; the text says what was found where. */
     CAUSE_UNMANAGED_STOP_FAILED,
     CAUSE_WITNESS_DROPPED, /* By a forced recovery; the text names the tiebreaker. */
+    CAUSE_DATA_FOUND,      /* data_places.h; the text is the directory. */
     CAUSE_COUNT
 };
 /* True if `cause` says why a node lost its lease. */
@@ -380,7 +381,12 @@ enum placement_rule {
     /* Possible, but its guests would exceed its measured memory by more (value: MiB). Compared
      * before PLACEMENT_PREFERS. */
     PLACEMENT_MEMORY,
-    PLACEMENT_UNFIT, /* Excluded: move_check.h. */
+    PLACEMENT_UNFIT,          /* Excluded: move_check.h. */
+    PLACEMENT_DATA_ELSEWHERE, /* Excluded: the group's data is on another node's own disk. */
+    /* The node lacks a mount with the group's data: refused_nodes.h. Excluded, or compared before
+     * PLACEMENT_REFUSED_BY_HANDLER. */
+    PLACEMENT_STORAGE_MISSING,
+    PLACEMENT_DEFECT, /* Possible, but a check fails there. Compared before PLACEMENT_MEMORY. */
     PLACEMENT_RULE_COUNT
 };
 const char *placement_rule_name(enum placement_rule r); /* "anti-affinity" */

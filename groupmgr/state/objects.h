@@ -157,6 +157,7 @@ struct life_facts {
     uint64_t machine; /* The hardware; 0: nothing identifies it. */
     uint64_t boot;    /* The start of the kernel. */
     uint64_t folder;  /* The data folder itself: a copy has another digest. */
+    uint64_t root;    /* The root directory, among those of one `boot`; 0: not told yet. */
     bool direct;      /* Voters may renew the lease without the log: commands/nodes/suspicion.c. */
 };
 

@@ -1,8 +1,10 @@
 #include "groupmgr/state/predicates.h"
 
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tracked_check.h"
 #include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/resources/set_state.h"
@@ -193,7 +195,8 @@ bool resource_may_start_here(const struct resource_record *r)
 {
     const struct node *owner = &group_record(r->resource.group)->owner->node;
 
-    return resource_possible_on(&r->resource, owner->id) && node_has_type_of(owner, &r->resource);
+    return resource_possible_on(&r->resource, owner->id) && node_has_type_of(owner, &r->resource) &&
+           resource_has_data_on_owner(&r->resource);
 }
 
 bool resource_is_excluded_here(const struct resource_record *r)
@@ -208,6 +211,12 @@ bool resource_is_retried_early(const struct resource_record *r)
 }
 
 bool group_can_run_on_node(const struct group_record *g, const struct node_record *n)
+{
+    return group_settings_allow_node(g, n) &&
+           group_data_missing_on(&g->group, &n->node).resource == nullptr;
+}
+
+bool group_settings_allow_node(const struct group_record *g, const struct node_record *n)
 {
     if (g->group.set != NULL && g->owner != n)
         return false;
@@ -242,6 +251,7 @@ struct node_record *failback_target(const struct cluster *c, const struct group_
         if (n == g->owner)
             return NULL;
         if (node_may_own_group(g, n) && !node_is_quarantined(n) &&
+            group_fitness_on(&g->group, &n->node) != FITNESS_LACKS_STORAGE &&
             group_track_result(&g->group, &n->node) == TRACK_PASSES)
             return n;
     }

@@ -77,6 +77,8 @@ unsigned count_hosts_up(const struct cluster *c);
 unsigned first_resource_not_allowed_on(const struct group_record *g, const struct node_record *n);
 /* True if the possible owners and "or" dependencies of `g` allow node `n`, and `n` has the resource
  * types that `g` uses there, whatever the state of `n`. */
+bool group_settings_allow_node(const struct group_record *g, const struct node_record *n);
+/* Like group_settings_allow_node(), and `g` has no data on another node's own disk. */
 bool group_can_run_on_node(const struct group_record *g, const struct node_record *n);
 /* Return whether `g` has Requires or a tracked check. */
 bool group_has_conditions(const struct group_record *g);
@@ -86,7 +88,7 @@ bool node_meets_requirements(const struct node_record *n, const struct group_rec
 bool node_may_own_group(const struct group_record *g, const struct node_record *n);
 /* Get the position of the first resource whose type `n` lacks; resource_count if there is none. */
 unsigned first_resource_of_missing_type(const struct group_record *g, const struct node_record *n);
-/* Return whether the group's owner is a possible owner of `r`, and has the resource's type. */
+/* Return whether the group's owner is a possible owner of `r`, and has its type and data. */
 bool resource_may_start_here(const struct resource_record *r);
 /* Return whether `r` must not start on its group's owner: the possible owners were changed after
  * `r` had failed there, or the node no longer has the resource's type. */

@@ -15,6 +15,7 @@
 #include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/group_graph.h"
 #include "groupmgr/state/resources/guest_store.h"
@@ -526,6 +527,8 @@ static void resource_free(struct cluster *c, struct resource_record *r)
     free(r->resource.expression);
     free(r->resource.possible);
     free(r->resource.refused);
+    free(r->unfit);
+    data_places_free(r);
     commons_release(OBJECT_RESOURCE, &r->resource);
     free(r->dependents);
     free(r->folded_name);

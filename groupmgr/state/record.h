@@ -170,6 +170,9 @@ struct resource_record {
     struct held_guest
         *held; /* groupmgr/state/resources/held_guest.h; NULL unless it is a held guest. */
     struct guest_use *guest_use; /* guest_use.h; NULL unless a driver has reported it. */
+    struct resource_data *data;  /* data_places.h; NULL unless it has places. */
+    struct unfit_node *unfit;    /* refused_nodes.h */
+    unsigned unfit_count;
     struct timer restart, retry, unlock, proof;
     uint64_t proved_at_ms;    /* When a copy begins to count as serving: sets/replacement.h. */
     uint64_t held_by_call;    /* The offline that alone has made it down in maintenance; or 0. */

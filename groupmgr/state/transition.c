@@ -15,6 +15,7 @@
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/job_runs.h"
@@ -310,6 +311,8 @@ static void resource_move(struct cluster *c, struct resource_record *r, enum res
         job_on_resource_stopped(c, r);
     }
     state_paths_on_state_change(r, from);
+    if (next == RESOURCE_ONLINE && from == RESOURCE_ONLINE_PENDING)
+        data_places_on_online(r);
     role_on_state_change(res, from);
     guest_set_released(c, r, false);
     /* A plan is done once its state is reached. */

@@ -60,16 +60,6 @@ struct standby_check {
 
 /* ----------------------------------------------------------- input of a check */
 
-const char *resource_mount_point(const struct resource *r)
-{
-    if (!name_equal(r->type, "File System") && !name_equal(r->type, "ocf:heartbeat:Filesystem"))
-        return NULL;
-    for (unsigned i = 0; i < r->property_count; i++)
-        if (name_equal(r->properties[i].name, "Directory") && r->properties[i].type == PROPERTY_SZ)
-            return r->properties[i].text;
-    return NULL;
-}
-
 static void write_group_mount_points(const struct resource *r, struct sink *s)
 {
     const struct group *g = r->group;

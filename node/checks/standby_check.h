@@ -2,6 +2,7 @@
 #ifndef HOLDFAST_NODE_CHECKS_STANDBY_CHECK_H
 #define HOLDFAST_NODE_CHECKS_STANDBY_CHECK_H
 
+#include "groupmgr/state/placement/groups_together.h"
 #include "node/checks/standby.h"
 #include "resources/schema/types.h"
 
@@ -37,8 +38,6 @@ const char *find_missing_type_or_setting(const struct standby_config *config,
 bool resource_may_create_prerequisites(const struct resource *r);
 /* Return whether `r` depends on a service, whose start may create what `r` still lacks. */
 bool resource_depends_on_program(const struct resource *r);
-/* Get the directory at which `r` mounts a file system; NULL: it mounts none. */
-const char *resource_mount_point(const struct resource *r);
 /* Return whether `g` needs another group on the same node. */
 bool group_follows_another(const struct group *g);
 

@@ -124,12 +124,21 @@ static uint64_t hash_lock_file_inode(const char *data_dir)
     return digest != 0 ? digest : random_id();
 }
 
+static uint64_t hash_root_inode()
+{
+    struct stat s;
+
+    return stat("/", &s) == 0 ? digest_bytes((uint64_t[]){s.st_dev, s.st_ino}, 2 * sizeof(uint64_t))
+                              : 0;
+}
+
 void machine_id_read_under_root(const char *root, const char *data_dir, struct life_facts *ret)
 {
     char boot[TEXT_BYTES];
 
     *ret = (struct life_facts){.machine = hash_machine_identifiers(root),
-                               .folder = hash_lock_file_inode(data_dir)};
+                               .folder = hash_lock_file_inode(data_dir),
+                               .root = hash_root_inode()};
     if (read_line(root, "/proc/sys/kernel/random/boot_id", boot))
         ret->boot = digest_text(boot);
     if (ret->boot == 0)

@@ -9,7 +9,9 @@
 #include "base/memory.h"
 #include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/placement/move_check.h"
+#include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tracked_check.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "tests/lib/draft_network.h"
 #include "tests/scenarios/object.h"
 #include "tests/scenarios/order.h"
@@ -111,6 +113,8 @@ static void node_up(struct stage *s, const char *name, struct words *w)
             cmd.node_up.life.boot = needed_number(s, w);
         else if (words_take(w, "folder"))
             cmd.node_up.life.folder = needed_number(s, w);
+        else if (words_take(w, "root"))
+            cmd.node_up.life.root = needed_number(s, w);
         else
             stage_alarm(s, "node NAME up [id N] [disk D] [witness] [knows LEVEL] [because CAUSE "
                            "unheard MS] [leases MS] [machine M] [boot B] [folder F]");
@@ -343,6 +347,9 @@ static const struct {
     {"target-fits", REPORT_TARGET_FITS},
     {"target-unfit", REPORT_TARGET_UNFIT},
     {"down-in-maintenance", REPORT_DOWN_IN_MAINTENANCE},
+    {"data", REPORT_DATA_PLACE},
+    {"data-gone", REPORT_DATA_GONE},
+    {"fitness", REPORT_FITNESS},
     {"unmanaged-stop", REPORT_UNMANAGED_STOP},
 };
 
@@ -389,6 +396,23 @@ static void report_as_of(struct command *cmd, struct report *report, const struc
         cmd->report.incarnation = cluster_node(m->as, cmd->report.node)->incarnation;
 }
 
+/* PATH [on-mount], or fit|defect|lacks-storage. Returns the report's text, which the caller frees.
+ */
+static char *take_data_or_fitness(struct stage *s, struct words *w, struct report *report)
+{
+    static const char *const fitnesses[FITNESS_COUNT] = {"fit", "defect", "lacks-storage"};
+    struct data_place place = {.mount_point = "/", .type = "ext4", .source = "/dev/sda1"};
+
+    for (unsigned i = 0; report->event == REPORT_FITNESS && i < FITNESS_COUNT; i++)
+        if (words_take(w, fitnesses[i]))
+            report->code = i;
+    if (report->event != REPORT_DATA_PLACE)
+        return nullptr;
+    snprintf(place.path, sizeof place.path, "%s", needed(s, w, "a path"));
+    report->code = words_take(w, "on-mount") ? DATA_ON_MOUNT : DATA_ON_OWN_DISK;
+    return data_place_format(&place);
+}
+
 /* report RESOURCE EVENT [code N] [saying TEXT] [from NODE]
  *        [as-of MARK] [life-of MARK] [incarnation-of MARK] */
 static void act_report(struct stage *s, struct words *w)
@@ -398,6 +422,9 @@ static void act_report(struct stage *s, struct words *w)
     struct command cmd = {.kind = COMMAND_REPORT,
                           .report = {.node = r->group->owner, .reports = {&report, 1}}};
 
+    char *text = take_data_or_fitness(s, w, &report);
+
+    report.text = text;
     report_address(&report, r);
     for (unsigned guard = 0; report.event == REPORT_DISK_GUARD && guard < DISK_GUARD_COUNT; guard++)
         if (words_take(w, disk_guard_name(guard)))
@@ -423,6 +450,7 @@ static void act_report(struct stage *s, struct words *w)
             stage_alarm(s, "what is \"%s\"?", words_peek(w)->text);
     }
     stage_command(s, &cmd);
+    free(text);
 }
 
 /* ---------------------------------------------------------------- handlers */

@@ -125,6 +125,11 @@ static void tell_groups_that_will_wait(struct cli *cli)
                     "! group %s will fail over only once a lost node is fenced, because the lease "
                     "is not enough for %s: see `holdfast resource show %s`\n",
                     text_field(&cli->arena, r, "group"), name, shell_operand(name).text);
+        if (notice_find(value_text(value_get(r, "notice"), "text"), NOTICE_WILL_STAY) != NULL)
+            fprintf(cli->io->err,
+                    "! group %s will stay on its node, because %s has data on that node's own "
+                    "disk: `holdfast status` will name the directory and the ways out\n",
+                    text_field(&cli->arena, r, "group"), name);
     }
 }
 

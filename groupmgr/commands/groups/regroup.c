@@ -13,6 +13,7 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/type_index.h"
 #include "groupmgr/state/settings/changed.h"
@@ -103,6 +104,13 @@ static uint32_t party_check(const struct party *p, const struct group_record *to
         if (!node_has_type_of(&to->owner->node, &p->members[i]->resource) &&
             !resource_is_unused_on(&p->members[i]->resource, &to->owner->node))
             return refuse_missing_type(to->owner, &p->members[i]->resource, reply);
+    for (unsigned i = 0; i < p->count; i++) {
+        const struct data_pin pin =
+            resource_data_missing_on(&p->members[i]->resource, &to->owner->node);
+
+        if (pin.resource != nullptr)
+            return refuse_pinned(reply, pin);
+    }
     return 0;
 }
 
@@ -165,6 +173,7 @@ static void member_move(struct cluster *c, struct resource_record *r, struct gro
     bool lands = r->resource.group->owner != to->group.owner;
 
     group_settings_changed(c, group_record(r->resource.group));
+    data_places_follow_owner(c, r, &to->owner->node);
     list_leave(r->resource.group, &r->resource);
     type_index_remove(c, &r->resource);
     r->resource.group = &to->group;

@@ -2,7 +2,7 @@
  *
  * A report counts only if it comes from the present incarnation of the node that owns the group,
  * and speaks of the present run of the resource. All others are out of date and ignored without an
- * error: monitors repeat a report until it is applied. Only REPORT_STARTABLE and
+ * error: monitors repeat a report until it is applied. Only REPORT_STARTABLE, REPORT_FITNESS and
  * REPORT_UNMANAGED_STOP may come from any node. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,9 +23,11 @@
 #include "groupmgr/rules/sets/election.h"
 #include "groupmgr/rules/sets/steps.h"
 #include "groupmgr/state/digest.h"
+#include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/state/resources/held_guest.h"
@@ -280,6 +282,9 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         else
             on_promotion_report(c, r, report->event);
         break;
+    case REPORT_DATA_GONE:
+    case REPORT_DATA_PLACE:
+    case REPORT_FITNESS:
     case REPORT_STARTABLE:
     case REPORT_TARGET_FITS:
     case REPORT_TARGET_UNFIT:
@@ -300,6 +305,36 @@ static void report_unmanaged_stop(struct cluster *c, struct resource_record *r,
             report_text(report, buf));
 }
 
+static void report_data_place(struct cluster *c, struct resource_record *r,
+                              const struct report *report)
+{
+    struct data_place place;
+
+    if (!data_place_parse(report->code, report->text, &place) ||
+        !data_place_is_news(&r->resource, &place))
+        return;
+    data_places_add(c, r, &place);
+    resource_note_text(c, r, CAUSE_DATA_FOUND, place.path);
+}
+
+static void report_data_gone(struct cluster *c, struct resource_record *r, const char *path)
+{
+    if (path != nullptr && resource_has_data_on_owner(&r->resource))
+        data_places_forget_path(c, r, path);
+}
+
+static void report_fitness(struct cluster *c, struct resource_record *r,
+                           const struct node_record *from, enum fitness fitness)
+{
+    enum fitness former = resource_fitness_on(&r->resource, &from->node);
+
+    if (fitness >= FITNESS_COUNT || fitness == former || group_is_set(r->resource.group))
+        return;
+    fitness_set(c, r, &from->node, fitness);
+    if (former == FITNESS_LACKS_STORAGE)
+        retry_sooner_when_startable(c, r, from);
+}
+
 static void report_apply(struct cluster *c, const struct node_record *from,
                          const struct report *report)
 {
@@ -308,12 +343,18 @@ static void report_apply(struct cluster *c, const struct node_record *from,
 
     if (r != NULL && report->event == REPORT_STARTABLE)
         retry_sooner_when_startable(c, r, from);
+    else if (r != NULL && report->event == REPORT_FITNESS)
+        report_fitness(c, r, from, report->code);
     else if (r != NULL && report->event == REPORT_UNMANAGED_STOP)
         report_unmanaged_stop(c, r, report);
     else if (r == NULL || r->resource.group->owner != from->node.id)
         return;
     else if (report->event == REPORT_TARGET_FITS || report->event == REPORT_TARGET_UNFIT)
         move_check_on_report(c, group_record(r->resource.group), report, report_text(report, buf));
+    else if (report->event == REPORT_DATA_PLACE)
+        report_data_place(c, r, report);
+    else if (report->event == REPORT_DATA_GONE)
+        report_data_gone(c, r, report->text);
     else if (r->resource.operation == report->operation)
         report_count(c, r, report);
 }

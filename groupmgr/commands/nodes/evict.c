@@ -14,6 +14,7 @@
 #include "groupmgr/rules/placement/failback.h"
 #include "groupmgr/rules/placement/move_check.h"
 #include "groupmgr/rules/placement/placement.h"
+#include "groupmgr/rules/recovery/auto_start.h"
 #include "groupmgr/rules/recovery/cold_start.h"
 #include "groupmgr/rules/recovery/rescue.h"
 #include "groupmgr/rules/recovery/terminate_budget.h"
@@ -27,6 +28,7 @@
 #include "groupmgr/state/placement/waiting.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/changed.h"
@@ -45,7 +47,8 @@ static struct node_record *heir_of(const struct cluster *c, const struct group_r
     for (unsigned i = 0; i < c->node_count; i++) {
         struct node_record *heir = c->nodes[i];
 
-        if (heir == n || heir->node.witness || !node_is_up(heir) || !group_can_run_on_node(g, heir))
+        if (heir == n || heir->node.witness || !node_is_up(heir) ||
+            !group_settings_allow_node(g, heir))
             continue;
         if (best == NULL || node_can_host(heir) > node_can_host(best) ||
             (node_can_host(heir) == node_can_host(best) && heir->group_count < best->group_count))
@@ -127,8 +130,12 @@ static void groups_inherit(struct cluster *c, struct node_record *n, enum cause 
         group_rescue(c, g, cause);
         /* The group needs an owner even if lack of capacity or an affinity rule keeps all nodes
          * from hosting it. */
-        if (g->owner == n)
-            group_change_owner(c, g, heir_of(c, g, n), cause);
+        if (g->owner != n)
+            continue;
+        group_change_owner(c, g, heir_of(c, g, n), cause);
+        /* The start waits in the queue, until the data is back or its loss is accepted. */
+        if (!group_can_run_on_node(g, g->owner))
+            group_start(c, g, OPERATION_ONLINE, CAUSE_PERSISTENT_STATE);
     }
     free(groups);
 }
@@ -242,6 +249,7 @@ static void remove_node_from_cluster(struct cluster *c, struct node_record *n, e
     uint32_t id = n->node.id;
 
     INVARIANT(!node_is_up(n));
+    data_places_lose_node(c, n);
     groups_inherit(c, n, cause);
     node_forget(c, id);
     departed_node_add(c, id, false);

@@ -121,6 +121,7 @@ uint32_t apply_node_life(struct cluster *c, const struct command *cmd, struct re
     if (cmd->node_life.life.direct && n->node.life.lease_ms != 0 &&
         cmd->node_life.life.lease_ms >= n->node.life.lease_ms) {
         n->node.life.direct = true;
+        n->node.life.root = cmd->node_life.life.root;
         n->node.life.lease_ms = cmd->node_life.life.lease_ms;
         digest_touch(c, &n->tracked);
         return 0;

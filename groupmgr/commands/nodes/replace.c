@@ -17,6 +17,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/members.h"
 #include "groupmgr/state/settings/registry_store.h"
@@ -70,6 +71,7 @@ void node_mark_awaiting_replacement(struct cluster *c, struct node_record *n, co
     free(n->node.disk);
     n->node.disk = xstrdup("");
     fence_levels_leave_machine(&n->node);
+    data_places_lose_node(c, n);
     n->node.life = (struct life_facts){0};
     n->node.lapse = (struct lapse){0};
     /* The node that comes back empty starts with no losses counted for quarantine. */

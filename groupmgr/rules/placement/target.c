@@ -10,6 +10,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/veto.h"
 
 uint32_t group_idle_check(const struct group_record *g, struct reply *reply)
@@ -79,9 +80,11 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
     code = alternatives_check(&g->group, &n->node, "", reply);
     if (code != 0)
         return code;
-    if (!group_can_run_on_node(g, n))
+    if (!group_settings_allow_node(g, n))
         return refuse_missing_type(n, g->group.resources[first_resource_of_missing_type(g, n)],
                                    reply);
+    if (!group_can_run_on_node(g, n))
+        return refuse_pinned(reply, group_data_missing_on(&g->group, &n->node));
     /* If the group stays on its owner, check for capacity only if the group has to start. */
     if (n == g->owner && (kind == OPERATION_MOVE || group_runs(g)))
         return 0;
@@ -99,6 +102,9 @@ uint32_t target_check(struct cluster *c, struct group_record *g, struct node_rec
         return refuse(reply, code,
                       "clients could not reach %s on %s: check that node's switch port",
                       g->group.name, n->node.name);
+    if (code != 0 && placement_exclusion(c, g, n, &q) == PLACEMENT_STORAGE_MISSING)
+        return refuse(reply, code, "%s lacks a mount with the data of %s: mount it there",
+                      n->node.name, g->group.name);
     q.target = n;
     if (code != 0 && rule_is_about_scores(placement_exclusion(c, g, n, &q)))
         return refuse(
@@ -190,6 +196,10 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
                       "%s requires %s, which %s does not meet, and no other node can take it",
                       g->group.name, group_unmet_requirement(&g->group, &g->owner->node),
                       g->owner->node.name);
+    const struct data_pin pin = group_data_pin(c, &g->group);
+
+    if (pin.resource != nullptr && (pin.is_lost || !node_is_up(g->owner)))
+        return refuse_pinned(reply, pin);
     if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && !has_common_owner(c, g))
         return refuse(reply, code, "the resources of %s have no possible owner in common",
                       g->group.name);

@@ -6,6 +6,8 @@
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/tried_nodes.h"
 #include "groupmgr/state/predicates.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/data_places.h"
 
 enum { REFUSAL_MS = 10 * 60 * 1000 };
 
@@ -142,5 +144,89 @@ void refusals_expire(struct cluster *c, struct group_record *g)
 
         while (res->refused_count > 0)
             refusal_lift(c, resource_record(res), res->refused[0]);
+    }
+}
+
+/* ---------------------------------------------------------------- fitness */
+
+struct unfit_node {
+    uint32_t node;
+    enum fitness fitness;
+    uint64_t incarnation;
+};
+
+static void append_unfit_node(struct resource_record *r, struct unfit_node unfit)
+{
+    r->unfit = xrealloc(r->unfit, (r->unfit_count + 1) * sizeof *r->unfit);
+    r->unfit[r->unfit_count++] = unfit;
+}
+
+void fitness_set(struct cluster *c, struct resource_record *r, const struct node *n,
+                 enum fitness fitness)
+{
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < r->unfit_count; i++)
+        if (r->unfit[i].node != n->id && find_node(c, r->unfit[i].node) != nullptr)
+            r->unfit[kept++] = r->unfit[i];
+    r->unfit_count = kept;
+    if (fitness != FITNESS_FIT)
+        append_unfit_node(r, (struct unfit_node){n->id, fitness, n->incarnation});
+    digest_touch(c, &r->tracked);
+}
+
+enum fitness resource_fitness_on(const struct resource *r, const struct node *n)
+{
+    const struct resource_record *record = resource_record(r);
+
+    for (unsigned i = 0; i < record->unfit_count; i++)
+        if (record->unfit[i].node == n->id && record->unfit[i].incarnation == n->incarnation)
+            return record->unfit[i].fitness;
+    return FITNESS_FIT;
+}
+
+enum fitness group_fitness_on(const struct group *g, const struct node *n)
+{
+    enum fitness worst = FITNESS_FIT;
+
+    for (unsigned i = 0; i < g->resource_count; i++) {
+        const struct resource *r = g->resources[i];
+        enum fitness fitness = resource_fitness_on(r, n);
+
+        if (fitness <= worst || !resource_should_run_somewhere(resource_record(r)) ||
+            resource_is_unused_on(r, n))
+            continue;
+        /* The node may not have seen yet that the places no longer count. */
+        if (fitness == FITNESS_DEFECT || resource_next_data_place(r, nullptr) != nullptr)
+            worst = fitness;
+    }
+    return worst;
+}
+
+constexpr unsigned UNFIT_NODE_NUMBERS = 3;
+
+void fitness_write(const struct resource_record *r, struct field_writer *w)
+{
+    if (!field_array(w, "unfit", UNFIT_NODE_NUMBERS * r->unfit_count))
+        return;
+    for (unsigned i = 0; i < r->unfit_count; i++) {
+        sink_uint(w->s, r->unfit[i].node);
+        sink_uint(w->s, r->unfit[i].fitness);
+        sink_uint(w->s, r->unfit[i].incarnation);
+    }
+}
+
+void fitness_read(struct field_reader *reader, struct resource_record *r)
+{
+    uint32_t count;
+    const struct value *v = read_array(reader, "unfit", &count);
+
+    reader->bad |= count % UNFIT_NODE_NUMBERS != 0 || count / UNFIT_NODE_NUMBERS > NODES_MAX;
+    for (unsigned i = 0; !reader->bad && i < count; i++)
+        reader->bad = v[i].type != VALUE_UINT;
+    for (unsigned i = 0; !reader->bad && i < count; i += UNFIT_NODE_NUMBERS) {
+        reader->bad = v[i].uint > UINT32_MAX || v[i + 1].uint >= FITNESS_COUNT;
+        append_unfit_node(r, (struct unfit_node){(uint32_t)v[i].uint, (enum fitness)v[i + 1].uint,
+                                                 v[i + 2].uint});
     }
 }

@@ -5,10 +5,16 @@
  * - The exception is a failover after a failure, which does not go straight back to a node that is
  *   known to fail (tried_nodes.h). The retries go there later.
  * - A move to a refused node returns to its source if the group fails to start there.
- * - Refusals expire when the group has been in its desired state for ten minutes. */
+ * - Refusals expire when the group has been in its desired state for ten minutes.
+ *
+ * A node also reports its *fitness* for a resource, before any start is tried there. That report
+ * holds until the node changes it or begins a new incarnation. A check can be wrong, so an unfit
+ * node is only put last. A node that lacks the storage is excluded while the group's owner is up
+ * and stays; otherwise the check of the start decides. */
 #ifndef HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 #define HOLDFAST_GROUPMGR_STATE_REFUSED_NODES_H
 
+#include "groupmgr/state/fields.h"
 #include "groupmgr/state/record.h"
 
 void refusal_add(struct cluster *c, struct resource_record *r, uint32_t node);
@@ -28,5 +34,16 @@ unsigned first_resource_refused_on(const struct group *g, uint32_t node);
 /* After a change of `g`, set or cancel the timer that forgets where its resources cannot start. */
 void refusals_update_expiry(struct cluster *c, struct group_record *g);
 void refusals_expire(struct cluster *c, struct group_record *g);
+
+/* From the best to the worst. */
+enum fitness : uint32_t { FITNESS_FIT, FITNESS_DEFECT, FITNESS_LACKS_STORAGE, FITNESS_COUNT };
+
+void fitness_set(struct cluster *c, struct resource_record *r, const struct node *n,
+                 enum fitness fitness);
+enum fitness resource_fitness_on(const struct resource *r, const struct node *n);
+/* Get the worst fitness of `n` for the resources that `g` would start there. */
+enum fitness group_fitness_on(const struct group *g, const struct node *n);
+void fitness_write(const struct resource_record *r, struct field_writer *w);
+void fitness_read(struct field_reader *reader, struct resource_record *r);
 
 #endif

@@ -7,6 +7,7 @@
 #include "groupmgr/state/placement/move_check_state.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/waiting.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/dependency.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/group_graph.h"
@@ -301,6 +302,8 @@ static bool resource_read_life(struct field_reader *r, struct resource_record *r
     res->unsuspendable = xstrdup(read_str(r, "unsuspendable"));
     record->former_claim = xstrdup(read_str(r, "former_claim"));
     state_paths_read(r, record);
+    data_places_read(r, record);
+    fitness_read(r, record);
     guest_use_read(r, record);
     role_read(record, r);
     held_guest_read(r, record);

@@ -16,6 +16,8 @@
 #include "groupmgr/state/nodes/node_types.h"
 #include "groupmgr/state/outcome_store.h"
 #include "groupmgr/state/placement/move_check_state.h"
+#include "groupmgr/state/placement/refused_nodes.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/disk_state.h"
 #include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/lock_list.h"
@@ -309,6 +311,8 @@ static void resource_fields(const void *object, struct field_writer *w)
     field_str(w, "unsuspendable", r->unsuspendable);
     field_str(w, "former_claim", record->former_claim);
     state_paths_write(record, w);
+    data_places_write(record, w);
+    fitness_write(record, w);
     guest_use_write(record, w);
     role_write(record, w);
     held_guest_write(record->held, w);

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/invariant.h"
 #include "base/log/log.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "node/quorum/lease/pulse_private.h"
 
 void record_peer_lease_length(struct pulse *p, uint32_t lease_ms)
@@ -83,6 +84,10 @@ struct life_facts build_own_incarnation_info(const struct pulse *p, uint32_t lea
 
     life.lease_ms = lease_ms;
     life.direct = true;
+    /* A replica that lacks this node may not have the cluster's level yet. */
+    if (cluster_node(pulse_state(p), p->self) == nullptr ||
+        cluster_level(pulse_state(p)) < DATA_PLACES_LEVEL)
+        life.root = 0;
     return life;
 }
 
@@ -107,7 +112,7 @@ static void propose_lease_length(struct pulse *p, uint32_t lease_ms)
     pulse_propose(p, &cmd, DOWN_TIMEOUT_MS, on_lease_length_reported);
 }
 
-void lengthen_lease_if_due(struct pulse *p)
+void update_life_facts_if_due(struct pulse *p)
 {
     const struct node *self = cluster_node(pulse_state(p), p->self);
     const struct config_timing *t = &p->config.config->timing;
@@ -116,6 +121,9 @@ void lengthen_lease_if_due(struct pulse *p)
         return;
     if (self->life.lease_ms < t->lease_ms && pulse_has_passive_witness(p))
         propose_lease_length(p, t->lease_ms);
+    else if (self->life.direct && self->state != NODE_DOWN &&
+             self->life.root != build_own_incarnation_info(p, self->life.lease_ms).root)
+        propose_lease_length(p, self->life.lease_ms);
 }
 
 void lease_length_warn_if_changed(const struct pulse *p)

@@ -213,7 +213,7 @@ void pulse_on_timer(uv_timer_t *timer)
         p->listening_ms = 0;
     }
     attempt_cluster_join(p);
-    lengthen_lease_if_due(p);
+    update_life_facts_if_due(p);
     idle_log_tick(p);
 }
 

@@ -231,8 +231,9 @@ get_next_incarnation_lease_ms(const struct pulse *p); /* See choose_configured_l
 uint64_t get_node_down_timeout_ms(const struct pulse *p, const struct node *n);
 /* Get the facts with which this node begins a life. */
 struct life_facts build_own_incarnation_info(const struct pulse *p, uint32_t lease_ms);
-/* Go back to the longer lease once the cluster has a disk witness or a tiebreaker. */
-void lengthen_lease_if_due(struct pulse *p);
+/* Go back to the longer lease once the cluster has a disk witness or a tiebreaker, and tell
+ * `life.root` once the cluster can store it. */
+void update_life_facts_if_due(struct pulse *p);
 /* Log if the file gives another length than the one in force. */
 void lease_length_warn_if_changed(const struct pulse *p);
 /* get_lease_renewal_interval_ms() gets how often the lease of the present life is renewed.

@@ -32,6 +32,7 @@ static const struct note {
     {OBJECT_RESOURCE, CAUSE_EMBEDDED_RECOVERED, SIGN_OK, "The failed component inside @ recovered"},
     {OBJECT_RESOURCE, CAUSE_RUN_REQUESTED, SIGN_OK, "A run of the job @ was requested"},
     {OBJECT_RESOURCE, CAUSE_JOB_FAILED, SIGN_WARNING, "A run of the job @ failed"},
+    {OBJECT_RESOURCE, CAUSE_DATA_FOUND, SIGN_OK, "Data of @ was found outside its group's storage"},
     {OBJECT_RESOURCE, CAUSE_UNMANAGED_STOPPED, SIGN_WARNING,
      "An unmanaged instance of @ was stopped"},
     {OBJECT_RESOURCE, CAUSE_UNMANAGED_STOP_FAILED, SIGN_WARNING,
@@ -72,7 +73,8 @@ struct story_text describe_single_event_summary(const struct story *s, struct ar
 
     /* The author of a job's failure is only the process that has reported it. */
     if ((s->cause == CAUSE_JOB_FAILED || s->cause == CAUSE_EMBEDDED_FAILURE ||
-         s->cause == CAUSE_UNMANAGED_STOPPED || s->cause == CAUSE_UNMANAGED_STOP_FAILED) &&
+         s->cause == CAUSE_UNMANAGED_STOPPED || s->cause == CAUSE_UNMANAGED_STOP_FAILED ||
+         s->cause == CAUSE_DATA_FOUND) &&
         s->events[0]->event.text != NULL)
         append_summary_sentence(&t, a, "Details: %s", s->events[0]->event.text);
     else

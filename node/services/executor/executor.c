@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "groupmgr/state/placement/group_dependencies.h"
 #include "node/services/executor/executor_private.h"
+#include "node/services/executor/mounts.h"
 
 /* ---------------------------------------------------- what the monitor reports */
 
@@ -249,6 +250,7 @@ struct executor *executor_new(uv_loop_t *loop, struct replica *replica, struct r
     x->replica = replica;
     x->relay = relay;
     x->self = self;
+    x->mounts = mounts_open(loop, replica, executor_on_mounts_changed, x);
     return x;
 }
 
@@ -262,6 +264,7 @@ void executor_close(struct executor *x)
     x->closing = true;
     uv_close((uv_handle_t *)&x->later.handle, NULL);
     uv_close((uv_handle_t *)&x->stuck.handle, NULL);
+    mounts_close(x->mounts);
 }
 
 void executor_free(struct executor *x)
@@ -269,6 +272,8 @@ void executor_free(struct executor *x)
     struct sent_reports *s, *next;
 
     executor_free_locals(x);
+    executor_free_observed(x);
+    mounts_free(x->mounts);
     LL_FOREACH_SAFE(x->unapplied, s, next)
     free(s);
     for (unsigned i = 0; i < x->queued; i++)

@@ -53,6 +53,16 @@ void executor_set_start_check(struct executor *x, bool (*begin)(const struct res
 void executor_finish_start_check(struct executor *x, const struct resource *r,
                                  enum report_event event, const char *refusal);
 
+/* Note that `resource` has written data to `directory`, a canonical path of this node. The cluster
+ * learns of it at once, and no later than of the next stop or failure (data_places.h). Notes that
+ * change nothing are dropped, so they may be repeated. */
+void executor_note_data(struct executor *x, uint64_t resource, const char *directory);
+/* Note that `path` on this node's own disk has no data of `resource` any more. */
+void executor_forget_data(struct executor *x, uint64_t resource, const char *path);
+/* Say whether this node's checks have confirmed that `resource` could not start here. The cluster
+ * then chooses this node last. */
+void executor_set_defect(struct executor *x, uint64_t resource, bool has_defect);
+
 /* Handle what the monitor says, which the daemon passes on: see struct monitor_callbacks. */
 void executor_on_ready(struct executor *x, struct monitor *m,
                        const struct monitor_resource *resources, unsigned count);

@@ -1,7 +1,7 @@
 /* Shared by the files of the executor only: executor.c (its life cycle, and the monitor's
  * callbacks), locals.c (what runs here), queue.c (which resources are reconciled, and when),
  * reconcile.c (compares the desired with the actual state), reports.c (reports to the leader),
- * controls.c and monitor_commands.c (orders to the monitor, winding down), and hangs.c. */
+ * controls.c and monitor_commands.c (orders to the monitor, winding down), data.c and hangs.c. */
 #ifndef HOLDFAST_NODE_SERVICES_EXECUTOR_EXECUTOR_PRIVATE_H
 #define HOLDFAST_NODE_SERVICES_EXECUTOR_EXECUTOR_PRIVATE_H
 
@@ -32,6 +32,7 @@ struct local_start_check {
     uint64_t operation; /* The life whose start was last checked; 0: none. */
     bool is_running;
     enum report_event event;
+    uint32_t code;
     char *refusal; /* NULL: none. */
 };
 
@@ -145,6 +146,8 @@ struct executor {
     uint64_t lost_by_former;        /* and the newest of those under a former daemon. */
     struct sent_reports *unapplied; /* Answered, but not applied by this copy yet. */
     struct local *locals;           /* By id. */
+    struct observed *observed;      /* By id: data.c. */
+    struct mounts *mounts;
     uint16_t in_slot[LOCAL_SLOTS];  /* Number of locals for each value of id % LOCAL_SLOTS. */
     unsigned held;                  /* Number of locals whose start waits for a provider. */
     unsigned owing;                 /* Number of locals that owe an outcome. */
@@ -285,5 +288,25 @@ void executor_wind_down_step(struct executor *x);
 /* Like executor_wind_down_step(), but look only at the group of `id`, the only resource that has
  * changed. `id` may have been the last resource that depended on another one in that group. */
 void executor_wind_down_after(struct executor *x, uint64_t id);
+
+/* Queue a report without any check. The queue must have room. */
+void local_enqueue_report(struct executor *x, struct local *l, struct report report);
+
+/* data.c */
+void executor_on_mounts_changed(void *executor);
+/* Queue a reconcile pass for each resource of any node that has data places or a defect. */
+void executor_queue_observed_resources(struct executor *x);
+void executor_queue_pass(struct executor *x, uint64_t resource);
+/* Report the new data places of `r`, and this node's fitness for it. `r` is NULL if `id` is gone.
+ */
+void executor_reconcile_data(struct executor *x, uint64_t id, const struct resource *r);
+/* Queue the reports of changed data places of `l`, and leave room for `more` reports. */
+void executor_enqueue_data_places(struct executor *x, struct local *l, unsigned more);
+void executor_forget_notes(struct executor *x, uint64_t resource);
+/* Get why this node lacks the storage of `r`; NULL: it has all mounts. The caller frees it. */
+char *executor_explain_missing_storage(const struct executor *x, const struct resource *r);
+/* Return whether `r` has data on this node's own disk that the cluster's level cannot store. */
+bool executor_would_pin_at_next_level(const struct executor *x, const struct resource *r);
+void executor_free_observed(struct executor *x);
 
 #endif

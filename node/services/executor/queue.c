@@ -89,6 +89,7 @@ static void queue_own_groups(struct executor *x)
          g = cluster_next_group(executor_state(x), g))
         if (g->owner == x->self)
             queue_reconcile_pass(x, g->id, LOOK_GROUP);
+    executor_queue_observed_resources(x);
 }
 
 void executor_reconcile_all(struct executor *x)
@@ -160,7 +161,9 @@ void executor_on_command(struct executor *x)
             (e->command == COMMAND_CLUSTER_MAINTENANCE || e->command == COMMAND_CLUSTER_LEVEL ||
              e->cause == CAUSE_FOUND_PROMOTED))
             queue_own_groups(x);
-        if (e->object == OBJECT_RESOURCE)
+        if (e->cause == CAUSE_DATA_FOUND)
+            queue_reconcile_pass(x, e->id, LOOK_RESOURCE);
+        else if (e->object == OBJECT_RESOURCE)
             queue_reconcile_pass(x, e->id, get_reconcile_kind_for_owner(x, e->node));
         if (e->object == OBJECT_RESOURCE && e->cause == CAUSE_STAYED_ONLINE)
             queue_group_of_refused_stop(x, cluster_resource(c, e->id));

@@ -140,22 +140,31 @@ void executor_finish_start_check(struct executor *x, const struct resource *r,
 
     if (l == nullptr || l->check.operation != r->operation || !l->check.is_running)
         return;
-    l->check = (struct local_start_check){r->operation, false, event, xstrdup(refusal)};
+    l->check = (struct local_start_check){r->operation, false, event, ERROR_SERVICE_ALREADY_RUNNING,
+                                          xstrdup(refusal)};
     executor_reconcile(x, r->id);
     executor_schedule_pending_work(x);
+}
+
+static void begin_start_check(struct executor *x, struct local *l, const struct resource *r)
+{
+    executor_forget_notes(x, r->id);
+    free(l->check.refusal);
+    l->check = (struct local_start_check){.operation = r->operation,
+                                          .event = REPORT_CANNOT_ONLINE_HERE,
+                                          .code = ERROR_BAD_NETPATH,
+                                          .refusal = executor_explain_missing_storage(x, r)};
+    if (l->check.refusal == nullptr && x->begin_start_check != nullptr)
+        l->check.is_running = x->begin_start_check(r, x->start_check);
 }
 
 /* Begin the check of the start of `r`, or report its refusal. Returns whether it has passed. */
 static bool start_passes_check(struct executor *x, struct local *l, const struct resource *r)
 {
-    if (x->begin_start_check != nullptr && l->check.operation != r->operation) {
-        free(l->check.refusal);
-        l->check = (struct local_start_check){
-            .operation = r->operation, .is_running = x->begin_start_check(r, x->start_check)};
-    }
+    if (l->check.operation != r->operation)
+        begin_start_check(x, l, r);
     if (l->check.refusal != nullptr)
-        local_report(x, l, l->check.event, ERROR_SERVICE_ALREADY_RUNNING, l->check.refusal,
-                     r->operation);
+        local_report(x, l, l->check.event, l->check.code, l->check.refusal, r->operation);
     return !l->check.is_running && l->check.refusal == nullptr;
 }
 
@@ -227,7 +236,10 @@ static void report_status_notice(struct executor *x, struct local *l, const stru
                           : l->own_notice;
 
     if (own == NULL && would_wait_at_next_level(x, l, r))
-        own = NOTICE_WILL_WAIT;
+        own = executor_would_pin_at_next_level(x, r) ? NOTICE_WILL_WAIT "; " NOTICE_WILL_STAY
+                                                     : NOTICE_WILL_WAIT;
+    else if (own == NULL && executor_would_pin_at_next_level(x, r))
+        own = NOTICE_WILL_STAY;
     if (own != NULL &&
         snprintf(both, sizeof both, "%s%s%s", text, *text ? "; " : "", own) < (int)sizeof both)
         text = both;
@@ -647,4 +659,5 @@ void executor_reconcile(struct executor *x, uint64_t id)
             executor_send_clone_notification(x, local_find_or_add(x, id), r);
         executor_reconcile_instance_or_promotion(x, r);
     }
+    executor_reconcile_data(x, id, r);
 }

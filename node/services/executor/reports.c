@@ -167,15 +167,12 @@ bool local_has_unapplied_report(const struct executor *x, const struct local *l)
     return l->reported > cluster_index(executor_state(x));
 }
 
-static struct queued_report *enqueue_report(struct executor *x, struct local *l,
-                                            enum report_event event, uint64_t operation)
+void local_enqueue_report(struct executor *x, struct local *l, struct report report)
 {
-    struct queued_report *q = &x->queue[x->queued++];
+    bool has_text = report.text != NULL && report.text[0] != '\0';
 
     l->reporting++;
-    *q = (struct queued_report){
-        .report = {.resource = l->id, .operation = operation, .event = event}};
-    return q;
+    x->queue[x->queued++] = (struct queued_report){report, has_text ? xstrdup(report.text) : NULL};
 }
 
 bool local_report(struct executor *x, struct local *l, enum report_event event, uint32_t code,
@@ -198,14 +195,12 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
     /* Report a clone instance's role and notify support in the command that first shows it running
      * (REPORT_ONLINE, or a refused stop after an interrupted start), so that none is lost alone. */
     bool has_facts = says_it_runs && (l->listens || l->promoted);
-    if (x->queued + (has_facts ? 2 : 0) >= REPORTS_PER_COMMAND_MAX)
-        executor_send_reports(x);
+    executor_enqueue_data_places(x, l, has_facts ? 3 : 1);
     if (has_facts && l->listens)
-        enqueue_report(x, l, REPORT_LISTENS, operation);
+        local_enqueue_report(x, l, (struct report){l->id, operation, REPORT_LISTENS, 0, NULL});
     if (has_facts && l->promoted)
-        enqueue_report(x, l, REPORT_FOUND_PROMOTED, operation);
-    struct queued_report *q = enqueue_report(x, l, event, operation);
-    q->text = text != NULL && text[0] != '\0' ? xstrdup(text) : NULL;
-    q->report.code = code;
+        local_enqueue_report(x, l,
+                             (struct report){l->id, operation, REPORT_FOUND_PROMOTED, 0, NULL});
+    local_enqueue_report(x, l, (struct report){l->id, operation, event, code, text});
     return true;
 }
