@@ -171,6 +171,8 @@ enum option_id {
     OPTION_WAIT_FOR_LOCKS,
     OPTION_ROLLING,
     OPTION_DIRECTORIES,
+    OPTION_WITHOUT,
+    OPTION_WATCH,
     OPTION_GUEST_VERSION, /* `--version N`, which hides OPTION_VERSION in its command. */
     OPTION_CHECK_COMMAND, /* `--check COMMAND`, which hides OPTION_CHECK likewise. */
     OPTION_COUNT
@@ -212,6 +214,7 @@ enum rest_kind {
     REST_ONE_NAME,        /* One name that does not exist yet. */
     REST_NODES,           /* NODE, any number. */
     REST_GROUPS,          /* GROUP, any number. */
+    REST_UNITS,           /* UNIT, any number. */
     REST_GROUP,           /* GROUP, or nothing. */
     REST_NODE,            /* NODE, or nothing. */
     REST_SWITCH,          /* on or off. */

@@ -7,8 +7,10 @@
 
 static const char init_notes[] =
     "SERVICE is a systemd unit, a container or a guest; systemd:, docker:, podman: or vm: before\n"
-    "its name says which. The command finds its ports, a health check and its data. It asks for\n"
-    "--data and --address, changes nothing, and prints the steps that hand the service over.\n"
+    "its name says which. The command finds its ports, a health check, its data and the units\n"
+    "that belong to it; name any others as UNIT. It asks for --data and --address, changes\n"
+    "nothing, and prints the steps that hand the service over. --group may name an existing "
+    "group.\n"
     "  holdfast init redis-server >redis.toml\n"
     "To form a cluster, use `holdfast cluster create`. See docs/reference/init.md.\n";
 
@@ -565,9 +567,10 @@ const struct command commands[] = {
     {"type", "show", "show a resource type and its properties", WORD_TYPE, REST_NONE, NULL, NULL,
      NULL, run_type_show},
 
-    {"init", NULL, "propose a definition file for a running service", WORD_SERVICE, REST_NONE,
-     OPTIONS(OPTION_DATA, OPTION_ADDRESS, OPTION_DIRECTORIES, OPTION_GROUP, OPTION_NODE), NULL,
-     init_notes, run_init},
+    {"init", NULL, "propose a definition file for a running service", WORD_SERVICE, REST_UNITS,
+     OPTIONS(OPTION_DATA, OPTION_ADDRESS, OPTION_DIRECTORIES, OPTION_WITHOUT, OPTION_WATCH,
+             OPTION_GROUP, OPTION_NODE),
+     NULL, init_notes, run_init},
     {"export", NULL, "print the configuration as a definition file", WORD_NONE, REST_GROUPS,
      OPTIONS(OPTION_STALE), NULL, export_notes, run_export},
     {"import", "pacemaker", "translate a Pacemaker CIB into a definition file", WORD_FILE,

@@ -213,6 +213,7 @@ static void offer_rest(struct completion *c)
     case REST_NEW_NAME:
     case REST_ONE_NAME:
     case REST_NONE:
+    case REST_UNITS:
         break;
     }
 }

@@ -64,6 +64,8 @@ static const char *rest_text(const struct command *c)
         return " [NODE]...";
     case REST_GROUPS:
         return " [GROUP]...";
+    case REST_UNITS:
+        return " [UNIT]...";
     case REST_GROUP:
         return " [GROUP]";
     case REST_NODE:

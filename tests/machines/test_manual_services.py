@@ -55,7 +55,7 @@ def start_shop(page: Page, hosts: list[Host]) -> None:
 def apply_and_drill(page: Page, n1: Host) -> None:
     page.type(shell(n1), "holdfast plan", fails=True)
     page.type(shell(n1), "holdfast apply")
-    page.type(shell(n1), "cluster drill")
+    page.type(shell(n1), "group drill")
 
 
 def test_a_service_is_added_and_removed(hosts: list[Host]) -> None:
@@ -91,7 +91,7 @@ def test_the_disk_of_an_added_service_follows_it(hosts: list[Host]) -> None:
             steps = page.type(shell(n1), "--data /dev/disk")
             for host in hosts:
                 page.type(shell(host), "systemctl disable")
-            untyped = r"(?m)^ {7}(?!systemctl|holdfast (?:plan|apply|cluster))(\S.*)"
+            untyped = r"(?m)^ {7}(?!systemctl|holdfast (?:plan|apply|group drill))(\S.*)"
             n1.sh("\n".join(re.findall(untyped, steps)))
             apply_and_drill(page, n1)
         n1.holdfast("group", "move", "shop", "--to", "n2", "--wait")

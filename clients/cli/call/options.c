@@ -242,6 +242,12 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                             "Take these as the unit's data directories, in place of those that "
                             "are found.",
                             WORD_FILE, false},
+    [OPTION_WITHOUT] = {"without", "UNIT1,UNIT2", "Leave these units out of the service.",
+                        WORD_NONE, false},
+    [OPTION_WATCH] = {"watch", "TIME",
+                      "Watch the service for TIME while you use it. Default: until Enter, or 3s "
+                      "without a terminal.",
+                      WORD_NONE, false},
     [OPTION_CHECK_COMMAND] = {"check", "COMMAND",
                               "Run this shell command for each group, before the drill and after "
                               "each move. It must exit with 0.",
@@ -359,7 +365,7 @@ static const struct {
     {OPTION_DATA, "init",
      "Keep the data on a shared DEVICE, an NFS export HOST:/PATH or in a shared DIRECTORY. Or say "
      "`each`, `replicated` or `none`."},
-    {OPTION_GROUP, "init", "Give the group this name. Default: that of the service."},
+    {OPTION_GROUP, "init", "Create or extend the group NAME. Default: the service's name."},
     {OPTION_NODE, "init", "Look at the service on NODE. Default: the contacted node."},
     {OPTION_READ, "access grant,token create", "Grant read-only access (the default)."},
     {OPTION_READ, "user invite", "Grant read-only access (the default for a new user)."},

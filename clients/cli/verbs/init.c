@@ -1,6 +1,7 @@
 /* `holdfast init`: puts the daemon's questions to the user, and prints the definition. Standard
  * output gets only that file, so all else goes to standard error. */
 #include <limits.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -11,7 +12,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-enum { LINE_BYTES = 512 };
+enum { LINE_BYTES = 512, WATCH_MS = 3000, WATCH_MS_MAX = 3'600'000 };
 
 struct dialogue {
     struct cli *cli;
@@ -86,7 +87,8 @@ static const char *find_output_file(struct cli *cli)
     return arena_strdup(&cli->arena, is_here ? name + 1 : path);
 }
 
-static int ask_cluster(struct dialogue *d)
+/* A call that begins a watch leaves --data out, since the data may not be known yet. */
+static int ask_cluster(struct dialogue *d, uint64_t watch_ms)
 {
     struct cli *cli = d->cli;
     struct call call;
@@ -94,10 +96,20 @@ static int ask_cluster(struct dialogue *d)
     call_init(&call, "group.propose", false);
     call_str(&call, "service", cli->operand);
     call_str(&call, "node",
-             d->shown != NULL ? value_text(d->shown, "node") : cli->options[OPTION_NODE]);
+             d->proposal != NULL ? value_text(d->proposal, "node") : cli->options[OPTION_NODE]);
     call_str(&call, "group", cli->options[OPTION_GROUP]);
-    call_str(&call, "data", cli->options[OPTION_DATA]);
+    if (watch_ms > 0)
+        call_uint(&call, "watch_ms", watch_ms);
+    call_str(&call, "data", watch_ms > 0 ? nullptr : cli->options[OPTION_DATA]);
     call_str(&call, "address", cli->options[OPTION_ADDRESS]);
+    if (cli->rest_count > 0) {
+        struct sink *units = call_value(&call, "services");
+
+        sink_array(units, cli->rest_count);
+        for (unsigned i = 0; i < cli->rest_count; i++)
+            sink_str(units, cli->rest[i]);
+    }
+    cli_add_list_option(cli, &call, OPTION_WITHOUT);
     cli_add_list_option(cli, &call, OPTION_DIRECTORIES);
     call_str(&call, "file", find_output_file(cli));
     return cli_call(cli, &call, arena_printf(&cli->arena, "service %s", cli->operand), &cli->arena,
@@ -152,7 +164,7 @@ static int settle_question(struct dialogue *d, const struct value *question)
             cli_report(cli, NULL, ERROR_CANCELLED, "no definition was made", "");
             return CLI_FAILED;
         }
-        status = ask_cluster(d);
+        status = ask_cluster(d, 0);
     } while (status != CLI_DONE && cli->refused == ERROR_INVALID_PARAMETER);
     return status;
 }
@@ -174,11 +186,51 @@ static int refuse_to_guess(struct cli *cli, const struct value *questions)
     return cli_usage(cli, "init cannot ask without a terminal or with --json: give %s", options);
 }
 
+static void wait_for_user(struct cli *cli, bool until_enter, uint64_t watch_ms)
+{
+    uint64_t begun_ms = clock_boot_ms();
+
+    if (until_enter) {
+        fprintf(cli->io->err,
+                "Holdfast now watches what the service writes, and what it connects to.\n"
+                "Use the service as its clients do, and store something. Then press Enter: ");
+        fflush(cli->io->err);
+        for (int c = 0; c != '\n' && c != EOF;)
+            c = fgetc(cli->io->in);
+    } else {
+        if (!cli_has(cli, OPTION_JSON))
+            fprintf(cli->io->err, "Watching the service for %g s. Use it now, as its clients do.\n",
+                    (double)watch_ms / 1000);
+        fflush(cli->io->err);
+        poll(nullptr, 0, (int)watch_ms);
+    }
+    if (cli->deadline_ms != 0)
+        cli->deadline_ms += clock_boot_ms() - begun_ms;
+}
+
+static int watch_service(struct dialogue *d)
+{
+    struct cli *cli = d->cli;
+    const char *time = cli->options[OPTION_WATCH];
+    bool until_enter = time == nullptr && can_ask_user(cli);
+    uint64_t watch_ms = until_enter ? WATCH_MS_MAX : WATCH_MS;
+
+    if (time != nullptr && !duration_parse(time, 0, WATCH_MS_MAX, &watch_ms))
+        return cli_usage(cli, "--watch needs a time of at most an hour, such as 30 or 2min");
+    int status = watch_ms > 0 ? ask_cluster(d, watch_ms) : CLI_DONE;
+
+    if (status == CLI_DONE && value_is_true(d->proposal, "is_watched"))
+        wait_for_user(cli, until_enter, watch_ms);
+    return status;
+}
+
 int run_init(struct cli *cli)
 {
     struct dialogue d = {.cli = cli};
-    int status = ask_cluster(&d);
+    int status = watch_service(&d);
 
+    if (status == CLI_DONE)
+        status = ask_cluster(&d, 0);
     while (status == CLI_DONE) {
         const struct value *questions = value_array_or_empty(d.proposal, "questions");
 
@@ -197,8 +249,8 @@ int run_init(struct cli *cli)
 
     /* The file ends with the steps, so a terminal needs them only once. */
     if (shows_file)
-        fprintf(cli->io->err, "\nNothing was changed. Save the following as %s.toml.\n\n",
-                text_field(&cli->arena, d.proposal, "group"));
+        fprintf(cli->io->err, "\nNothing was changed. Save the following as %s.\n\n",
+                text_field(&cli->arena, d.proposal, "file"));
     fputs(value_text(d.proposal, "definition"), cli->io->out);
     fflush(cli->io->out);
     if (!shows_file)

@@ -470,6 +470,9 @@ class GroupCalls(Family[Read, Changed]):
         address: str | None = None,
         directories: Texts | None = None,
         file: str | None = None,
+        services: Texts | None = None,
+        without: Texts | None = None,
+        watch_ms: int | None = None,
         stale: bool | None = None,
     ) -> Read:
         return self._read("group.propose", {
@@ -480,6 +483,9 @@ class GroupCalls(Family[Read, Changed]):
             "address": address,
             "directories": directories,
             "file": file,
+            "services": services,
+            "without": without,
+            "watch_ms": watch_ms,
             "stale": stale,
         })
 

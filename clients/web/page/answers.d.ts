@@ -741,6 +741,10 @@ declare namespace answers {
         type: string;
         service: string;
         group: string;
+        services?: string[];
+        file?: string;
+        group_exists?: boolean;
+        is_watched?: boolean;
         findings: string[];
         notes: string[];
         gaps: string[];

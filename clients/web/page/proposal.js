@@ -1,6 +1,6 @@
 // Creates a group for a service that runs on a node already, from the proposal of `holdfast init`.
 // The daemon asks the questions and writes the definition and the steps. This file shows them.
-import { problemOf, request } from './api.js';
+import { exchange, path, problemOf, request } from './api.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { openEditor } from './editing.js';
@@ -17,6 +17,8 @@ import { ownerNames } from './settings.js';
 
 /** The daemon tries health checks for up to half a minute. */
 const PROPOSAL_MS = 40000;
+/** How long the node watches a service, unless the form is submitted earlier. */
+const WATCH_MS = 900000;
 
 /** @type {Record<string, string>} */
 const PLACEHOLDER_LABELS = {
@@ -35,11 +37,30 @@ const HANDED_OVER = {
     missing: 'Do the steps first: the service cannot start in the cluster without them.',
 };
 
-/** @type {(params: Params) => Promise<answers.Proposal>} */
-const propose = params => request('POST', '/definition/propose', params, PROPOSAL_MS);
+/** @type {(params: Params, watches: boolean) => Promise<answers.Proposal>} */
+const propose = (params, watches) => request('POST', '/definition/propose',
+    watches ? { ...params, watch_ms: WATCH_MS } : params, PROPOSAL_MS);
+
+/**
+ * The resources for an existing group are applied together with its export.
+ * @type {(proposal: answers.Proposal) => Promise<import('./plan.js').Change>}
+ */
+async function changeOf({ service, group, group_exists: exists, definition }) {
+    if (!exists)
+        return { says: `Create ${group}`, definition: definition ?? '' };
+    const { text, headers } = await exchange('GET', path`/definition?group=${group}`, null,
+        { Accept: 'application/toml' });
+
+    return {
+        says: `Add ${service} to ${group}`,
+        definition: `${text}\n${definition}`,
+        tag: headers.get('ETag') ?? '',
+    };
+}
 
 /** @type {(proposal: answers.Proposal) => View} */
-const remarksView = ({ notes, gaps }) => [
+const findingsView = ({ findings, notes, gaps }) => [
+    h('ul.findings', {}, findings.map(text => h('li', {}, prose(text)))),
     notes.map(text => note('notice', text)),
     gaps.map(text => note('warning', `Not found out: ${text}`)),
 ];
@@ -49,7 +70,8 @@ const stepsView = steps => h('ol.steps', {}, steps.map(({ text, commands }) =>
     h('li', {}, prose(text), commands.length > 0 && h('pre', {}, commands.join('\n')))));
 
 /** @type {(params: Params) => View} */
-const sameInShell = ({ service, ...options }) => commandLine('init', String(service),
+const sameInShell = ({ service, services = [], ...options }) => commandLine('init',
+    String(service), ...services,
     ...Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]));
 
 /**
@@ -64,7 +86,7 @@ function handOver(proposal, params, created) {
         form,
         fields: () => [HANDED_OVER],
         view: () => [
-            remarksView(proposal),
+            findingsView(proposal),
             h('h3', {}, 'First, as root on the nodes'),
             stepsView(steps.filter(({ phase }) => phase === 'prepare')),
             form.fields([HANDED_OVER]),
@@ -73,7 +95,7 @@ function handOver(proposal, params, created) {
             h('details', {}, h('summary', {}, 'The definition'), h('pre.proposed', {}, definition)),
             sameInShell(params),
         ],
-        change: async () => ({ says: `Create ${group}`, definition: definition ?? '' }),
+        change: () => changeOf(proposal),
         refused: problem => form.fail(problem.explanation),
         applied: () => created(group),
     });
@@ -114,7 +136,17 @@ function answerFields(form, proposal) {
             placeholder: proposal.directories.join(', ') || 'None was found',
             help: 'To correct what was found, name all of them, with commas between them.',
         }] : [],
-        { name: 'group', label: 'Name of the group', placeholder: proposal.group },
+        ...(proposal.services ?? []).length > 1 ? [{
+            name: 'without',
+            label: 'Units to leave out',
+            help: 'Name them with commas between them.',
+        }] : [],
+        {
+            name: 'group',
+            label: 'Name of the group',
+            placeholder: proposal.group,
+            help: 'If a group has that name, the service is added to it.',
+        },
     ];
 }
 
@@ -122,13 +154,14 @@ function answerFields(form, proposal) {
 function paramsOf({ values }, proposal) {
     /** @type {(name: string) => string} */
     const typed = name => (values[name] ?? '').trim();
+    const [service, ...services] = typed('service').split(/\s+/);
     /** @type {Params} */
-    const params = { service: typed('service'), node: values.node };
+    const params = { service, ...services.length > 0 && { services }, node: values.node };
 
     for (const { name } of proposal?.questions ?? [])
         params[name] = values[name] in PLACEHOLDER_LABELS ? typed(`${name}-text`) : values[name];
-    if (proposal && typed('directories'))
-        params.directories = typed('directories').split(/\s*,\s*/).filter(Boolean);
+    for (const name of ['directories', 'without'].filter(list => proposal && typed(list)))
+        params[name] = typed(name).split(/\s*,\s*/).filter(Boolean);
     if (typed('group'))
         params.group = typed('group');
     return params;
@@ -148,7 +181,8 @@ export function proposeGroup(name, created) {
         name: 'service',
         label: 'Service',
         required: true,
-        help: 'The name of a systemd unit, a container or a guest, such as redis-server.',
+        help: 'The name of a systemd unit, a container or a guest, such as redis-server. ' +
+            'Put spaces between several units.',
         changed,
     }, { name: 'node', label: 'Runs on', kind: 'select', choices: ownerNames(), changed }];
 
@@ -157,7 +191,7 @@ export function proposeGroup(name, created) {
             return;
         const params = paramsOf(form, found);
         try {
-            const proposal = await propose(params);
+            const proposal = await propose(params, !found);
             const isCurrent = JSON.stringify(params) === JSON.stringify(paramsOf(form, found));
 
             if (dialog.closed.aborted || !isCurrent)
@@ -185,8 +219,9 @@ export function proposeGroup(name, created) {
                 'health checks on it. That changes nothing.'),
             form.fields(subject()),
             found && [
-                h('ul.findings', {}, found.findings.map(text => h('li', {}, text))),
-                remarksView(found),
+                findingsView(found),
+                found.is_watched && note('notice', 'Holdfast now watches what the service ' +
+                    'writes. Use it as its clients do, and store something, before you go on.'),
                 form.fields(answerFields(form, found)),
             ],
             form.busy && note('busy', 'Looking at the service…')),

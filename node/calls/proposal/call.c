@@ -25,27 +25,33 @@ struct discovery {
     struct api *api;
     struct subprocess *process;
     struct bytes input, output;
+    bool is_watcher;
     rpc_done done;
     void *data;
     struct discovery *prev, *next;
 };
 
-static void write_devices(const struct cluster *c, struct sink *s)
+/* Write the values that `property` has in the cluster's resources. */
+static void write_property(const struct cluster *c, const char *key, const char *property,
+                           struct sink *s)
 {
-    sink_kv_array_begin(s, "devices");
+    sink_kv_array_begin(s, key);
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         for (unsigned i = 0; i < g->resource_count; i++)
-            if (resource_text_property(g->resources[i], "Device")[0] != '\0')
-                sink_str(s, resource_text_property(g->resources[i], "Device"));
+            if (resource_text_property(g->resources[i], property)[0] != '\0')
+                sink_str(s, resource_text_property(g->resources[i], property));
     sink_end(s);
 }
 
 static void write_question(const struct value *params, const char *storage, struct sink *s)
 {
-    sink_kv_str(s, "service", value_text(params, "service"));
+    static const char *const keys[] = {"service", "services", "without", "directories", "watch_ms"};
+
     sink_kv_str(s, "storage", storage);
-    sink_str(s, "directories");
-    sink_value(s, value_get_array(params, "directories"));
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
+        sink_str(s, keys[i]);
+        sink_value(s, value_get(params, keys[i]));
+    }
 }
 
 static void on_discovery_exit(int end, void *data)
@@ -68,13 +74,15 @@ static void on_discovery_exit(int end, void *data)
     free(d);
 }
 
-void discovery_run(struct api *api, const char *verb, struct message *input, rpc_done done,
-                   void *data)
+/* Watchers have a limit of their own, because they run for long. */
+static void start_process(struct api *api, const char *verb, struct message *input,
+                          unsigned watch_ms, rpc_done done, void *data)
 {
     struct discovery *d;
-    unsigned count;
+    unsigned count = 0;
 
-    DL_COUNT(api->discoveries, d, count);
+    DL_FOREACH(api->discoveries, d)
+    count += d->is_watcher == (watch_ms > 0);
     if (api->closing || count >= DISCOVERIES_MAX) {
         message_release(input);
         done(ERROR_BUSY, "the node is stopping, or is looking at other services. Try again", NULL,
@@ -84,15 +92,18 @@ void discovery_run(struct api *api, const char *verb, struct message *input, rpc
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     d = xcalloc(1, sizeof *d);
-    *d = (struct discovery){
-        .api = api, .input = message_take_bytes(input), .done = done, .data = data};
+    *d = (struct discovery){.api = api,
+                            .input = message_take_bytes(input),
+                            .is_watcher = watch_ms > 0,
+                            .done = done,
+                            .data = data};
     DL_APPEND(api->discoveries, d);
     subprocess_start(
         api->config.loop,
         &(struct subprocess_plan){.args = (char *[]){arena_strdup(&a, api->config.file->monitor),
                                                      arena_strdup(&a, verb), NULL},
                                   .input = &d->input,
-                                  .timeout_ms = DISCOVERY_MS,
+                                  .timeout_ms = DISCOVERY_MS + watch_ms,
                                   .output = &d->output,
                                   .output_bytes_max = DISCOVERY_BYTES_MAX,
                                   .done = on_discovery_exit,
@@ -100,16 +111,38 @@ void discovery_run(struct api *api, const char *verb, struct message *input, rpc
         &d->process);
 }
 
-static void discover_here(struct api *api, const struct value *params, const char *storage,
-                          rpc_done done, void *data)
+void discovery_run(struct api *api, const char *verb, struct message *input, rpc_done done,
+                   void *data)
+{
+    start_process(api, verb, input, 0, done, data);
+}
+
+static void write_input(struct api *api, const struct value *params, const char *storage,
+                        struct sink *s)
 {
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    struct message input;
-    struct sink *s = message_begin_map(&input);
 
     sink_kv_str(s, "dir", arena_printf(&a, "%s/" OBSERVED_DIRECTORY, api->config.file->data_dir));
     write_question(params, storage, s);
-    write_devices(api_cluster(api), s);
+    write_property(api_cluster(api), "devices", "Device", s);
+    write_property(api_cluster(api), "managed", "ServiceName", s);
+}
+
+static void on_watcher_exit(uint32_t, const char *, const struct value *, void *) {}
+
+/* The watcher starts first, so that it sees what the service does for the trials of checks. */
+static void discover_here(struct api *api, const struct value *params, const char *storage,
+                          rpc_done done, void *data)
+{
+    unsigned watch_ms = (unsigned)value_number(params, "watch_ms");
+    struct message input;
+
+    if (watch_ms > 0) {
+        write_input(api, params, storage, message_begin_map(&input));
+        sink_kv_bool(&input.msgpack.sink, "watch", true);
+        start_process(api, DISCOVERY_VERB, &input, watch_ms, on_watcher_exit, nullptr);
+    }
+    write_input(api, params, storage, message_begin_map(&input));
     discovery_run(api, DISCOVERY_VERB, &input, done, data);
 }
 

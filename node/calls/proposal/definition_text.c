@@ -12,7 +12,7 @@
 struct file {
     const struct group_proposal *p;
     struct bytes text;
-    struct bytes needs; /* The items of the service's list `needs`. */
+    struct bytes providers; /* The names of the resources that each part needs, as pointers. */
 };
 
 /* ---------------------------------------------------------------------- TOML */
@@ -73,8 +73,15 @@ static void begin_resource(struct file *f, const char *group, const char *name, 
 {
     bytes_append_text(&f->text, "\n");
     write_comment(f, "", comment);
-    bytes_printf(&f->text, "[group.%s.resource.%s]\n", group, name);
+    bytes_append_text(&f->text, "[group.");
+    if (group[strspn(group, PROPOSAL_NAME_CHARACTERS)] == '\0')
+        bytes_append_text(&f->text, group);
+    else
+        write_string(f, group);
+    bytes_printf(&f->text, ".resource.%s]\n", name);
     write_pair(f, "type", type);
+    if (f->p->existing != nullptr)
+        write_pair(f, "state", "online");
 }
 
 /* Begin a resource that the service needs. */
@@ -84,12 +91,26 @@ static void begin_provider(struct file *f, const char *suffix, const char *type,
     const char *name = proposal_name(f->p, suffix);
 
     begin_resource(f, f->p->group, name, type, comment);
-    bytes_printf(&f->needs, "%s\"%s\"", f->needs.len > 0 ? ", " : "", name);
+    bytes_append(&f->providers, &name, sizeof name);
+}
+
+/* Write the first `provider_count` providers, and the parts that `part` needs, if it is given. */
+static void write_needs(struct file *f, size_t provider_count, const struct service_part *part)
+{
+    const char *const *providers = (const void *)f->providers.data;
+    unsigned count = 0;
+
+    for (size_t i = 0; i < provider_count; i++)
+        write_item(f, "needs", &count, providers[i]);
+    VALUE_EACH (name, part != nullptr ? value_get(part->found, "needs") : nullptr)
+        if (proposal_find_part(f->p, name) != nullptr)
+            write_item(f, "needs", &count, proposal_find_part(f->p, name)->resource);
+    end_list(f, count);
 }
 
 /* ----------------------------------------------------------------- resources */
 
-static void write_storage(struct file *f)
+static void write_storage(struct file *f, size_t existing_count)
 {
     const struct group_proposal *p = f->p;
     const char *filesystem = value_text(value_get(p->found, "storage"), "filesystem");
@@ -106,6 +127,8 @@ static void write_storage(struct file *f)
                        "The service finds its data at the usual path.");
         if (p->mounts_storage)
             bytes_printf(&f->text, "needs = [\"%s\"]\n", proposal_name(p, "disk"));
+        else
+            write_needs(f, existing_count, nullptr);
         write_pair(f, "Device", p->moves[i].to);
         write_pair(f, "Directory", p->moves[i].from);
         write_pair(f, "Options", "bind");
@@ -156,67 +179,100 @@ static void write_own_directories(struct file *f)
     const struct group_proposal *p = f->p;
     unsigned count = 0;
 
-    VALUE_EACH (data, value_get(p->found, "data"))
+    VALUE_EACH (data, p->data)
         if (!value_is_true(data, "shared") && !value_is_true(data, "in_layer"))
             write_item(f, "MayDiffer", &count, value_text(data, "path"));
     end_list(f, count);
 }
 
-static void write_check(struct file *f)
+static void write_probe(struct file *f, const char *kind, const char *value)
+{
+    write_pair(f, arena_printf(f->p->a, "Ready%s", kind), value);
+    write_pair(f, arena_printf(f->p->a, "Check%s", kind), value);
+}
+
+static void write_check(struct file *f, const struct value *check)
 {
     const struct group_proposal *p = f->p;
-    const struct value *check = value_get_map(p->found, "check");
+    const char *kind = value_text(check, "kind"), *value = value_text(check, "value");
+    const char *connects = value_text_or(check, "connects", SIZE_MAX, nullptr);
+    bool is_command = strcmp(kind, "Command") == 0;
 
-    if (check == NULL)
-        return;
-    write_comment(f, "",
-                  arena_printf(p->a, "The health check %s. It has passed on %s.",
-                               value_text(check, "asks"), p->node));
-    write_pair(f, arena_printf(p->a, "Ready%s", value_text(check, "kind")),
-               value_text(check, "value"));
-    write_pair(f, arena_printf(p->a, "Check%s", value_text(check, "kind")),
-               value_text(check, "value"));
+    write_comment(
+        f, "",
+        arena_printf(p->a, "The health check %s%s. It has passed on %s.", value_text(check, "asks"),
+                     connects != nullptr ? ", and connects to its other ports" : "", p->node));
+    write_probe(f, kind,
+                is_command && connects != nullptr ? arena_printf(p->a, "%s && %s", value, connects)
+                                                  : value);
+    if (!is_command && connects != nullptr)
+        write_probe(f, "Command", connects);
     write_pair(f, "IsAlivePollInterval", CHECK_INTERVAL);
 }
 
-static void write_service(struct file *f)
+static void write_part(struct file *f, const struct service_part *part)
 {
     const struct group_proposal *p = f->p;
-    const struct value *properties = value_get_map(p->found, "properties");
+    const struct value *properties = value_get_map(part->found, "properties");
+    const char *tie = value_text(part->found, "tie");
 
-    begin_resource(f, p->group, proposal_service_resource(p), p->type, "");
-    if (f->needs.len > 0)
-        bytes_printf(&f->text, "needs = [%.*s]\n", (int)f->needs.len, (const char *)f->needs.data);
+    begin_resource(f, p->group, part->resource, p->type,
+                   tie[0] != '\0' ? arena_printf(p->a, "It belongs to the service: %s.", tie) : "");
+    write_needs(f, f->providers.len / sizeof(const char *), part);
     for (uint32_t i = 0; properties != NULL && i < properties->len; i++)
         if (properties->pairs[i].key.type == VALUE_STR)
             write_property(f, properties->pairs[i].key.str, &properties->pairs[i].value);
+    if (p->host_name != nullptr && value_is_true(part->found, "refuses_host_name"))
+        write_comment(f, "",
+                      "This unit cannot have HostName while its ExecStart begins with + or !.");
+    else if (p->host_name != nullptr)
+        write_pair(f, "HostName", p->host_name);
     if (p->is_container)
         write_volumes(f);
     if (p->is_guest)
         write_guest_settings(f);
     if (p->home == DATA_EACH || p->home == DATA_REPLICATED)
         write_own_directories(f);
-    write_check(f);
+    if (value_get_map(part->found, "check") != NULL)
+        write_check(f, value_get(part->found, "check"));
 }
 
-static void write_groups(struct file *f)
+/* The table of an existing group is left to its export, which has its present settings. */
+static void begin_group(struct file *f)
 {
     const struct group_proposal *p = f->p;
-    bool has_address = p->address != NULL && p->address[0] != '\0';
     unsigned count = 0;
 
+    if (p->existing != nullptr) {
+        for (unsigned i = 0; i < p->existing->resource_count; i++)
+            if (proposal_needs_resource(p->existing->resources[i]))
+                bytes_append(&f->providers, &p->existing->resources[i]->name, sizeof(char *));
+        return;
+    }
     bytes_printf(&f->text, "\n[group.%s]\nstate = \"online\"\n", p->group);
     if (p->home == DATA_REPLICATED)
         write_pair(f, "copies", "all");
     else
         write_item(f, "preferred", &count, p->node);
     end_list(f, count);
+}
+
+static void write_groups(struct file *f)
+{
+    const struct group_proposal *p = f->p;
+    bool has_address = p->address != NULL && p->address[0] != '\0';
+
+    begin_group(f);
+    size_t existing_count = f->providers.len / sizeof(const char *);
+
     if (has_address && p->home != DATA_REPLICATED) {
         begin_provider(f, "ip", "address", "Clients use this floating IP.");
         write_pair(f, "Address", p->address);
     }
-    write_storage(f);
-    write_service(f);
+    write_storage(f, existing_count);
+    for (unsigned i = 0; i < p->part_count; i++)
+        if (!p->parts[i].is_managed)
+            write_part(f, &p->parts[i]);
     if (!has_address || p->home != DATA_REPLICATED)
         return;
     const char *name = proposal_name(p, "ip");
@@ -238,6 +294,10 @@ static void write_remarks(struct file *f)
                                "Proposed by `holdfast init` for %s on %s. Follow the "
                                "steps at the end before you apply it.",
                                p->service, p->node));
+    if (p->existing != nullptr)
+        write_comment(f, "",
+                      "These resources are added to a group that exists. Apply them only "
+                      "together with its export, as the steps do.");
     for (unsigned i = 0; i < p->note_count; i++)
         write_comment(f, "Note: ", p->notes[i]);
     VALUE_EACH (note, value_get(p->found, "notes"))
@@ -269,6 +329,6 @@ const char *proposal_format_definition(const struct group_proposal *p, const str
     const char *text = arena_strndup(p->a, (const char *)f.text.data, f.text.len);
 
     bytes_release(&f.text);
-    bytes_release(&f.needs);
+    bytes_release(&f.providers);
     return text;
 }

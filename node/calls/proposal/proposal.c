@@ -4,14 +4,12 @@
 
 #include "base/format/sanitize.h"
 #include "base/text.h"
+#include "groupmgr/state/resources/sets.h"
 #include "resources/guardian/cleanup/mount_table.h"
 #include "resources/schema/filesystem_kinds.h"
 #include "resources/schema/types.h"
 
-#define STORAGE_PARENT "/srv/holdfast"
-#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
-
-enum { GROUP_BYTES_MAX = 64, ANSWER_BYTES_MAX = 240 };
+enum { GROUP_BYTES_MAX = 64, ANSWER_BYTES_MAX = 240, LEVEL_OF_HOST_NAME = 8 };
 
 /* ---------------------------------------------------------------- parameters */
 
@@ -61,8 +59,13 @@ const char *proposal_check_params(const struct cluster *c, const struct value *p
         return "name a unit, a container or a guest";
     if (value_array_or_empty(params, "directories")->len > DISCOVERY_DIRECTORIES_MAX)
         return arena_printf(a, "name at most %d directories", DISCOVERY_DIRECTORIES_MAX);
-    if (group[strspn(group, NAME_CHARACTERS)] != '\0' || group[0] == '-' ||
-        strlen(group) > GROUP_BYTES_MAX)
+    if (value_array_or_empty(params, "services")->len >= DISCOVERY_UNITS_MAX)
+        return arena_printf(a, "name at most %d units", DISCOVERY_UNITS_MAX);
+    if (value_number(params, "watch_ms") > PROPOSAL_WATCH_MS_MAX)
+        return "a service can be watched for an hour at most";
+    if (cluster_group_by_name(c, group) == nullptr &&
+        (group[strspn(group, PROPOSAL_NAME_CHARACTERS)] != '\0' || group[0] == '-' ||
+         strlen(group) > GROUP_BYTES_MAX))
         return arena_printf(a, "give the group a name of at most %d letters, digits, _ and -",
                             GROUP_BYTES_MAX);
     if (data[0] != '\0' && !proposal_names_storage(data) &&
@@ -95,12 +98,168 @@ static const char *plain_name(const char *text, struct arena *a)
 
 const char *proposal_name(const struct group_proposal *p, const char *suffix)
 {
-    return arena_printf(p->a, "%s-%s", p->group, suffix);
+    return arena_printf(p->a, "%s-%s", p->prefix, suffix);
 }
 
-const char *proposal_service_resource(const struct group_proposal *p)
+/* ------------------------------------------------- the parts and their group */
+
+static bool is_same_unit(const char *property, const char *unit)
 {
-    return p->is_guest ? p->group : proposal_name(p, "app");
+    return text_starts_with(property, unit) &&
+           (property[strlen(unit)] == '\0' || strcmp(property + strlen(unit), ".service") == 0);
+}
+
+static bool has_type(const struct resource *r, const char *type)
+{
+    return type_find(r->type) == type_find(type);
+}
+
+static bool runs_unit(const struct resource *r, const char *unit)
+{
+    return has_type(r, "systemd") && is_same_unit(resource_text_property(r, "ServiceName"), unit);
+}
+
+static bool mounts_path(const struct resource *r, const char *path)
+{
+    const char *directory = resource_text_property(r, "Directory");
+
+    return has_type(r, "filesystem") && directory[0] == '/' && path_is_within(path, directory);
+}
+
+static bool mounts_below(const struct resource *r, const char *path)
+{
+    return has_type(r, "filesystem") && path[0] == '/' &&
+           path_is_within(resource_text_property(r, "Directory"), path);
+}
+
+static bool has_address(const struct resource *r, const char *address)
+{
+    struct ip_address own, wanted;
+
+    return has_type(r, "address") && ip_parse(address, &wanted) &&
+           ip_parse(resource_text_property(r, "Address"), &own) && own.len == wanted.len &&
+           memcmp(own.bytes, wanted.bytes, own.len) == 0;
+}
+
+/* Sets are left out: their copies run on many nodes, and so tie a service to no group. */
+static const struct resource *find_resource(const struct group_proposal *p,
+                                            bool (*matches)(const struct resource *, const char *),
+                                            const char *text)
+{
+    for (const struct group *g = nullptr; (g = cluster_next_group(p->cluster, g)) != nullptr;)
+        for (unsigned i = 0; !group_is_set(g) && i < g->resource_count; i++)
+            if (g->resources[i]->original == nullptr && matches(g->resources[i], text))
+                return g->resources[i];
+    return nullptr;
+}
+
+/* `reason` is a clause that says why the service belongs to the resource `r`. */
+static const char *join_group_of(struct group_proposal *p, const struct resource *r,
+                                 const char *reason)
+{
+    if (p->existing == nullptr && p->group == nullptr)
+        p->existing = r->group;
+    return p->existing == r->group
+               ? nullptr
+               : arena_printf(p->a,
+                              "%s, and the resource %s is in the group %s. Add the service to that "
+                              "group with --group, or part them with --without or --directories",
+                              reason, r->name, r->group->name);
+}
+
+static const char *add_other_parts(struct group_proposal *p)
+{
+    const char *fault = nullptr;
+
+    VALUE_EACH (unit, value_get(p->found, "others")) {
+        struct service_part part = {.found = unit, .name = value_text(unit, "name")};
+        const struct resource *r = find_resource(p, runs_unit, part.name);
+
+        if (p->part_count == DISCOVERY_UNITS_MAX ||
+            (r == nullptr && value_is_true(unit, "managed")))
+            continue;
+        if (r != nullptr) {
+            part.is_managed = true;
+            part.resource = r->name;
+        }
+        if (r != nullptr && fault == nullptr)
+            fault =
+                join_group_of(p, r, value_text_or(unit, "tie", SIZE_MAX, "you have named both"));
+        p->parts[p->part_count++] = part;
+    }
+    return fault;
+}
+
+/* A directory that a group mounts already is neither copied nor mounted again. */
+static const char *select_data(struct group_proposal *p)
+{
+    const struct value *all = value_array_or_empty(p->found, "data");
+    struct value *data = arena_alloc(p->a, (1 + all->len) * sizeof *data), *items = data + 1;
+    const char *fault = nullptr;
+
+    *data = (struct value){.type = VALUE_ARRAY, .items = items};
+    p->data = data;
+    VALUE_EACH (directory, all) {
+        const char *path = value_text(directory, "path");
+        const struct resource *r =
+            value_is_true(directory, "in_layer") ? nullptr : find_resource(p, mounts_path, path);
+
+        if (r == nullptr)
+            items[data->len++] = *directory;
+        else if (fault == nullptr)
+            fault = join_group_of(p, r, arena_printf(p->a, "the service has data in %s", path));
+    }
+    return fault;
+}
+
+static const char *choose_group(struct group_proposal *p, const char *named)
+{
+    p->group = named[0] != '\0' ? named : nullptr;
+    p->existing = cluster_group_by_name(p->cluster, named);
+    p->parts[p->part_count++] = (struct service_part){.found = p->found, .name = p->service};
+    const char *of_parts = add_other_parts(p), *of_data = select_data(p);
+    const struct group *g = p->existing;
+
+    p->prefix = p->group != nullptr && g == nullptr ? p->group : plain_name(p->service, p->a);
+    p->group = g != nullptr ? g->name : p->prefix;
+    p->parts[0].resource = p->is_guest ? p->prefix : proposal_name(p, "app");
+    for (struct service_part *part = p->parts + 1; part < p->parts + p->part_count; part++)
+        if (!part->is_managed)
+            part->resource = proposal_name(p, plain_name(part->name, p->a));
+    return of_parts != nullptr ? of_parts : of_data;
+}
+
+/* The data is copied to storage that the group has mounted, and what it mounts hides no other. */
+static const char *check_existing_group(const struct group_proposal *p)
+{
+    const struct group *g = p->existing;
+    const struct node *here = cluster_node_by_name(p->cluster, p->node);
+
+    if (group_is_set(g) || g->set != nullptr || p->home == DATA_REPLICATED)
+        return arena_printf(p->a,
+                            "the service cannot be added to %s, because one of them runs on "
+                            "several nodes. Choose a new name with --group",
+                            g->name);
+    if (here == nullptr || g->owner != here->id || (g->resource_count > 0 && !g->persistent_online))
+        return arena_printf(p->a,
+                            "the service is to join the group %s, which does not run here. Move "
+                            "that group here, start it, and repeat the command",
+                            g->name);
+    return nullptr;
+}
+
+const struct service_part *proposal_find_part(const struct group_proposal *p,
+                                              const struct value *name)
+{
+    for (unsigned i = 0; i < p->part_count; i++)
+        if (value_is_str(name, p->parts[i].name))
+            return &p->parts[i];
+    return nullptr;
+}
+
+bool proposal_needs_resource(const struct resource *r)
+{
+    return (has_type(r, "address") || has_type(r, "filesystem")) && r->state != RESOURCE_OFFLINE;
 }
 
 /* ---------------------------------------------------------------------- data */
@@ -115,7 +274,7 @@ static const char *list_local_data(const struct group_proposal *p, bool in_layer
 {
     const char *list = NULL;
 
-    VALUE_EACH (data, value_get(p->found, "data"))
+    VALUE_EACH (data, p->data)
         if (!value_is_true(data, "shared") && value_is_true(data, "in_layer") == in_layer)
             list = list == NULL ? value_text(data, "path")
                                 : arena_printf(p->a, "%s, %s", list, value_text(data, "path"));
@@ -131,6 +290,9 @@ static bool name_is_used(const struct group_proposal *p, const char *name)
 {
     for (unsigned i = 0; i < p->move_count; i++)
         if (name_equal(p->moves[i].name, name))
+            return true;
+    for (unsigned i = 0; i < p->part_count; i++)
+        if (name_equal(p->parts[i].resource, proposal_name(p, name)))
             return true;
     return name_is_in_list(name, "ip disk app");
 }
@@ -149,8 +311,61 @@ static void add_move(struct group_proposal *p, const struct value *data)
                            .target = value_is_true(data, "in_layer") ? path : NULL};
 }
 
+static bool is_device_of(const struct group_proposal *p, const struct resource *r)
+{
+    const char *device = resource_text_property(r, "Device");
+
+    return device[0] != '\0' &&
+           (strcmp(device, p->storage) == 0 ||
+            value_is_str(value_get(value_get(p->found, "storage"), "used_as"), device));
+}
+
+/* Take the storage of the existing group, unless the user has named another. A group without a disk
+ * binds directories of a shared one. */
+static bool reuse_storage(struct group_proposal *p)
+{
+    for (unsigned i = 0; p->existing != nullptr && i < p->existing->resource_count; i++) {
+        const struct resource *r = p->existing->resources[i];
+        const char *device = resource_text_property(r, "Device"),
+                   *copies = strstr(device, "/data/");
+        bool is_bind = strstr(resource_text_property(r, "Options"), "bind") != nullptr;
+
+        if (!has_type(r, "filesystem") || !proposal_needs_resource(r))
+            continue;
+        if (!is_bind && (p->storage == nullptr || is_device_of(p, r))) {
+            p->shares_disk = true;
+            p->storage = p->directory = resource_text_property(r, "Directory");
+        } else if (is_bind && p->storage == nullptr && copies != nullptr &&
+                   find_resource(p, mounts_path, device) == nullptr) {
+            p->storage = p->directory = arena_strndup(p->a, device, (size_t)(copies - device));
+        }
+        if (p->directory != nullptr)
+            return true;
+    }
+    return false;
+}
+
 /* The data gets directories of its own on the storage. So the service never sees lost+found, and
  * cannot start empty on a disk to which nothing was copied. */
+static const char *plan_copies(struct group_proposal *p, const char *name)
+{
+    p->home = DATA_STORAGE;
+    p->copies = arena_printf(p->a, "%s/%s", p->directory, name);
+    VALUE_EACH (data, p->data) {
+        const struct resource *inner = find_resource(p, mounts_below, value_text(data, "path"));
+
+        if (value_is_true(data, "shared") || p->move_count == DISCOVERY_DIRECTORIES_MAX)
+            continue;
+        if (inner != nullptr && !value_is_true(data, "in_layer"))
+            return arena_printf(p->a,
+                                "%s cannot move, because the resource %s mounts a directory in it. "
+                                "Name the directories beside that one with --directories",
+                                value_text(data, "path"), inner->name);
+        add_move(p, data);
+    }
+    return nullptr;
+}
+
 static const char *plan_storage(struct group_proposal *p)
 {
     const struct value *storage = value_get(p->found, "storage");
@@ -161,19 +376,33 @@ static const char *plan_storage(struct group_proposal *p)
                             p->is_container || p->is_guest
                                 ? " Leave --data out, to see what was found"
                                 : " Name its directories with --directories");
+    p->home = DATA_STORAGE;
     p->mounts_storage = !value_is_str(value_get(storage, "kind"), "directory");
     p->directory = value_text_or(storage, "mounted_at", SIZE_MAX, NULL);
     if (p->directory != NULL)
         return NULL;
-    const char *parent = p->mounts_storage ? STORAGE_PARENT : p->storage;
+    const char *parent = p->mounts_storage ? DISCOVERY_STORAGE_PARENT : p->storage;
 
     p->directory = arena_printf(p->a, "%s%s%s", parent,
-                                parent[strlen(parent) - 1] == '/' ? "" : "/", p->group);
-    p->copies = arena_printf(p->a, "%s/data", p->directory);
-    VALUE_EACH (data, value_get(p->found, "data"))
-        if (!value_is_true(data, "shared") && p->move_count < DISCOVERY_DIRECTORIES_MAX)
-            add_move(p, data);
-    return NULL;
+                                parent[strlen(parent) - 1] == '/' ? "" : "/", p->prefix);
+    return plan_copies(p, "data");
+}
+
+static void decide_host_name(struct group_proposal *p)
+{
+    const char *name = value_text(p->found, "host_name");
+    const char *sign = value_text(p->found, "bears_host_name");
+
+    if (name[0] == '\0' || p->home == DATA_EACH || p->home == DATA_REPLICATED ||
+        (p->home == DATA_NONE && p->existing == nullptr))
+        return;
+    if (cluster_level(p->cluster) >= LEVEL_OF_HOST_NAME)
+        p->host_name = name;
+    add_note(
+        p, arena_printf(p->a, "The data may depend on the host name, because %s bears it. %s", sign,
+                        p->host_name != nullptr
+                            ? "With HostName, the service keeps that name on every node."
+                            : "Raise the cluster's functional level, and repeat the command."));
 }
 
 static void note_consequences(struct group_proposal *p)
@@ -203,26 +432,32 @@ static void note_consequences(struct group_proposal *p)
                                  "The files in %s are in no volume, so the cluster's container "
                                  "starts without them, and loses its own at each stop.",
                                  layer));
-    if ((p->home == DATA_STORAGE && !is_device) ||
-        (p->home == DATA_SHARED && value_array_or_empty(p->found, "data")->len > 0))
+    if ((p->home == DATA_STORAGE && !is_device && !p->shares_disk) ||
+        (p->home == DATA_SHARED && p->data->len > 0))
         add_note(p, "A node that has only hung could still write to this storage, so a failover "
                     "waits for fencing: see docs/how-to/fencing.md.");
 }
 
 static const char *decide_data(struct group_proposal *p, const char *answer)
 {
-    bool has_data = value_array_or_empty(p->found, "data")->len > 0;
+    bool has_data = p->data->len > 0;
 
+    p->storage = proposal_names_storage(answer) ? answer : nullptr;
+    if ((answer[0] == '\0' || p->storage != nullptr) && p->existing != nullptr) {
+        if (!has_local_data(p)) {
+            p->home = has_data || p->is_guest ? DATA_SHARED : DATA_NONE;
+            return nullptr;
+        }
+        if (reuse_storage(p))
+            return plan_copies(p, arena_printf(p->a, "data-%s", p->prefix));
+    }
     if (has_data && !has_local_data(p) &&
         value_is_str(value_get(value_get(p->found, "storage"), "kind"), "directory")) {
         p->home = DATA_SHARED;
         return NULL;
     }
-    if (proposal_names_storage(answer)) {
-        p->home = DATA_STORAGE;
-        p->storage = answer;
+    if (p->storage != nullptr)
         return plan_storage(p);
-    }
     if (p->is_guest && answer[0] != '\0' && (has_local_data(p) || !name_equal(answer, "none")))
         return "a guest's disks must be on storage that all nodes can reach. Name that with --data";
     if (name_equal(answer, "each") || name_equal(answer, "replicated"))
@@ -292,47 +527,37 @@ const char *proposal_state_path(const struct group_proposal *p)
 
 /* ------------------------------------------------------------------ conflicts */
 
-static bool is_same_unit(const char *property, const char *unit)
-{
-    return text_starts_with(property, unit) &&
-           (property[strlen(unit)] == '\0' || strcmp(property + strlen(unit), ".service") == 0);
-}
-
 /* Get what the resource has that the proposal needs, too; NULL if nothing. */
 static const char *find_overlap(const struct group_proposal *p, const struct resource *r)
 {
-    const struct type *type = type_find(r->type);
-    const char *device = resource_text_property(r, "Device");
-    struct ip_address own, wanted;
-
-    if (type == type_find(p->type) && !p->is_container &&
+    if (has_type(r, p->type) && !p->is_container &&
         is_same_unit(resource_text_property(r, p->is_guest ? "Domain" : "ServiceName"), p->service))
         return p->service;
-    if (type == type_find("address") && p->address != NULL && ip_parse(p->address, &wanted) &&
-        ip_parse(resource_text_property(r, "Address"), &own) && own.len == wanted.len &&
-        memcmp(own.bytes, wanted.bytes, own.len) == 0)
+    if (p->address != NULL && has_address(r, p->address))
         return p->address;
-    if (p->mounts_storage && device[0] != '\0' &&
-        (strcmp(device, p->storage) == 0 ||
-         value_is_str(value_get(value_get(p->found, "storage"), "used_as"), device)))
-        return p->storage;
-    return NULL;
+    return p->mounts_storage && is_device_of(p, r) ? p->storage : NULL;
+}
+
+static bool is_taken(const struct group_proposal *p, const char *name)
+{
+    return cluster_resource_by_name(p->cluster, name) != NULL ||
+           cluster_group_by_name(p->cluster, name) != NULL;
 }
 
 static const char *find_taken_name(const struct group_proposal *p)
 {
-    const char *names[3 + DISCOVERY_DIRECTORIES_MAX] = {
-        proposal_service_resource(p), proposal_name(p, "ip"), proposal_name(p, "disk")};
-
+    for (unsigned i = 0; i < p->part_count; i++)
+        if (!p->parts[i].is_managed && is_taken(p, p->parts[i].resource))
+            return p->parts[i].resource;
     for (unsigned i = 0; i < p->move_count; i++)
-        names[3 + i] = proposal_name(p, p->moves[i].name);
-    if (cluster_group_by_name(p->cluster, p->group) != NULL)
-        return p->group;
-    for (unsigned i = 0; i < 3 + p->move_count; i++)
-        if (cluster_resource_by_name(p->cluster, names[i]) != NULL ||
-            cluster_group_by_name(p->cluster, names[i]) != NULL)
-            return names[i];
-    return NULL;
+        if (is_taken(p, proposal_name(p, p->moves[i].name)))
+            return proposal_name(p, p->moves[i].name);
+    if (p->address != NULL && p->address[0] != '\0' && is_taken(p, proposal_name(p, "ip")))
+        return proposal_name(p, "ip");
+    if (p->mounts_storage && is_taken(p, proposal_name(p, "disk")))
+        return proposal_name(p, "disk");
+    return p->existing == nullptr && cluster_group_by_name(p->cluster, p->group) != NULL ? p->group
+                                                                                         : NULL;
 }
 
 /* `apply` would reset the settings of an object that exists. */
@@ -351,11 +576,9 @@ static const char *find_conflict(const struct group_proposal *p)
     }
     const char *taken = find_taken_name(p);
 
-    return taken == NULL ? NULL
-                         : arena_printf(p->a,
-                                        "the name %s is taken. Choose another name for the group "
-                                        "with --group",
-                                        taken);
+    return taken == NULL
+               ? NULL
+               : arena_printf(p->a, "the name %s is taken. Name another group with --group", taken);
 }
 
 /* ------------------------------------------------------------------ the whole */
@@ -371,6 +594,17 @@ bool proposal_asks_for_address(const struct group_proposal *p)
     return p->address == NULL && !p->is_guest &&
            (value_array_or_empty(p->found, "ports")->len > 0 ||
             !value_is_true(p->found, "running"));
+}
+
+/* The floating IP of an existing group serves the added service, too. */
+static void decide_address(struct group_proposal *p, const char *answer)
+{
+    if (answer[0] != '\0')
+        p->address = name_equal(answer, "none") ? "" : answer;
+    for (unsigned i = 0; p->existing != nullptr && i < p->existing->resource_count; i++)
+        if (answer[0] == '\0' ? has_type(p->existing->resources[i], "address")
+                              : has_address(p->existing->resources[i], answer))
+            p->address = "";
 }
 
 const char *proposal_make(struct group_proposal *p, const struct cluster *c, const char *node,
@@ -390,19 +624,27 @@ const char *proposal_make(struct group_proposal *p, const struct cluster *c, con
                                  .is_guest = strcmp(type, "vm") == 0};
     if (value_text(found, "refusal")[0] != '\0')
         return value_text(found, "refusal");
-    if (type_find(type) == NULL)
+    if (type_find(type) == NULL ||
+        (value_get(found, "others") == NULL && value_array_or_empty(params, "services")->len > 0))
         return "the node has not understood the request";
     for (uint32_t i = 0; properties != NULL && i < properties->len; i++)
         p->is_incomplete |= proposal_value_is_incomplete(&properties->pairs[i].value);
-    p->group = group[0] != '\0' ? group : plain_name(p->service, a);
-    p->file = file[0] != '\0' ? file : arena_printf(a, "%s.toml", p->group);
-    if (address[0] != '\0')
-        p->address = name_equal(address, "none") ? "" : address;
+    const char *fault = choose_group(p, group);
+
+    p->file = file[0] != '\0' ? file : arena_printf(a, "%s.toml", p->prefix);
+    decide_address(p, address);
     if (p->is_guest && p->address != NULL && p->address[0] != '\0')
         return "a guest takes its own addresses along, and needs no floating IP. Leave --address "
                "out";
-    const char *fault = decide_data(p, value_text(params, "data"));
+    const char *of_data = decide_data(p, value_text(params, "data")), *conflict = find_conflict(p);
 
+    decide_host_name(p);
     note_consequences(p);
-    return fault != NULL ? fault : find_conflict(p);
+    if (fault == nullptr && p->existing != nullptr)
+        fault = check_existing_group(p);
+    if (fault == nullptr)
+        fault = of_data;
+    /* That the service is a resource already explains any other fault. */
+    return conflict != nullptr && (fault == nullptr || value_is_true(found, "managed")) ? conflict
+                                                                                        : fault;
 }

@@ -24,10 +24,19 @@ struct data_move {
     const char *target; /* For a container's own layer, the path in the container; else NULL. */
 };
 
+/* A unit of the service, or its container or guest. */
+struct service_part {
+    const struct value *found; /* Its fields in the discovery's result. */
+    const char *name, *resource;
+    bool is_managed; /* `resource` exists already. */
+};
+
 /* Begins a line with a withheld value. That is no TOML, so it cannot be applied by mistake. */
 #define PROPOSAL_INCOMPLETE "INCOMPLETE"
+/* Those of a bare key of TOML. */
+#define PROPOSAL_NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
-enum { PROPOSAL_NOTES_MAX = 8 };
+enum { PROPOSAL_NOTES_MAX = 8, PROPOSAL_WATCH_MS_MAX = 3'600'000 };
 
 struct group_proposal {
     struct arena *a;
@@ -35,6 +44,12 @@ struct group_proposal {
     const struct value *found; /* The result of the node's discovery; untrusted. */
     const char *node, *file;
     const char *type, *service, *group;
+    struct service_part parts[DISCOVERY_UNITS_MAX];
+    unsigned part_count;
+    const struct group *existing; /* The group that the service is added to; NULL: a new one. */
+    const char *prefix;           /* Of the names of new resources. */
+    const struct value *data;     /* The directories of `found` that `existing` does not mount. */
+    const char *host_name;        /* The value of HostName; or NULL. */
     bool is_container, is_guest;
     bool is_incomplete; /* Values that may be secrets are withheld. */
 
@@ -43,7 +58,8 @@ struct group_proposal {
     const char *storage;   /* With DATA_STORAGE: as it was named. */
     const char *directory; /* With DATA_STORAGE: where the group sees the storage. */
     const char *copies;    /* With moves: the directory in it that holds them all. */
-    bool mounts_storage;   /* A resource of the group mounts it there. */
+    bool mounts_storage;   /* A new resource mounts it there. */
+    bool shares_disk;      /* A resource of `existing` does. */
     struct data_move moves[DISCOVERY_DIRECTORIES_MAX];
     unsigned move_count;
     const char *notes[PROPOSAL_NOTES_MAX]; /* About the answers. */
@@ -61,9 +77,13 @@ const char *proposal_make(struct group_proposal *p, const struct cluster *c, con
 
 bool proposal_asks_for_data(const struct group_proposal *p);
 bool proposal_asks_for_address(const struct group_proposal *p);
-/* Get GROUP-`suffix`. */
+/* Get the name of a new resource. */
 const char *proposal_name(const struct group_proposal *p, const char *suffix);
-const char *proposal_service_resource(const struct group_proposal *p);
+/* Get the part that has the string `name`; NULL if none has. */
+const struct service_part *proposal_find_part(const struct group_proposal *p,
+                                              const struct value *name);
+/* Return whether the new resources are to depend on `r`, which is one of `existing`. */
+bool proposal_needs_resource(const struct resource *r);
 /* Return whether each moved directory gets a bind mount. A container's volumes need none. */
 bool proposal_binds_directories(const struct group_proposal *p);
 /* Get what a container's `volume` is mounted from in the group: a path, or a volume's name. */

@@ -5,6 +5,8 @@
 
 #include "base/format/shell_quote.h"
 
+enum { ACCOUNTS_MAX = 10 }; /* Of the users, and of the groups. */
+
 struct writer {
     const struct group_proposal *p;
     struct arena *a;
@@ -68,11 +70,68 @@ static void prepare_container_nodes(const struct writer *w)
     add_step(w, "prepare", STEP_ON_OTHERS, text);
 }
 
+static const struct account_kind {
+    const char *field, *noun, *id_field, *id_noun, *database;
+} account_kinds[] = {{"groups", "group", "gid", "GID", "group"},
+                     {"accounts", "user", "uid", "UID", "passwd"}};
+
+/* An account that exists is not changed, since files on that node have its id. A person's account
+ * is not created, since it needs a password. */
+static void align_account(const struct writer *w, struct step *step,
+                          const struct account_kind *kind, const struct value *account)
+{
+    const char *name = value_text(account, "name");
+    uint64_t id = value_number(account, kind->id_field);
+    const char *need = arena_printf(w->a, "The %s %s needs the %s %" PRIu64 ".", kind->noun, name,
+                                    kind->id_noun, id);
+
+    if (value_text(account, "declaration")[0] != '\0')
+        COMMAND(w, step, "systemd-sysusers --inline %s",
+                quoted(w, value_text(account, "declaration")));
+    COMMAND(w, step, "{ [ \"$(getent %s %s | cut -d: -f3)\" = %" PRIu64 " ] || echo %s; }",
+            kind->database, quoted(w, name), id, quoted(w, need));
+}
+
+static void align_accounts(const struct writer *w)
+{
+    struct step *step = nullptr;
+
+    for (size_t i = 0; i < sizeof account_kinds / sizeof account_kinds[0]; i++) {
+        const struct value *accounts = value_array_or_empty(w->p->found, account_kinds[i].field);
+
+        if (step == nullptr && accounts->len > 0)
+            step = add_step(w, "prepare", STEP_ON_OTHERS,
+                            "give the owners of the data the same ids as here, which packages do "
+                            "not. These commands create missing system accounts, and name each "
+                            "account that you must still create or change.");
+        for (uint32_t n = 0; n < accounts->len && n < ACCOUNTS_MAX; n++)
+            align_account(w, step, &account_kinds[i], &accounts->items[n]);
+    }
+}
+
+static const char *list_software(const struct writer *w)
+{
+    const char *list = "";
+
+    for (const struct service_part *part = w->p->parts; part < w->p->parts + w->p->part_count;
+         part++) {
+        const char *packages = value_text(part->found, "package");
+        const char *item = packages[0] == '\0'
+                               ? arena_printf(w->a, "the unit %s, ", part->name)
+                               : arena_printf(w->a, "the package%s `%s`, ",
+                                              strchr(packages, ' ') ? "s" : "", packages);
+
+        if (!part->is_managed && strstr(list, item) == nullptr)
+            list = arena_printf(w->a, "%s%s", list, item);
+    }
+    return list;
+}
+
 static void prepare_other_nodes(const struct writer *w)
 {
     const struct group_proposal *p = w->p;
-    const char *text =
-        arena_printf(w->a, "install %s, and configure it as on %s.", p->service, p->node);
+    const char *text = arena_printf(w->a, "install %sand configure the service as on %s.",
+                                    list_software(w), p->node);
 
     if (p->is_container) {
         prepare_container_nodes(w);
@@ -81,12 +140,10 @@ static void prepare_other_nodes(const struct writer *w)
     if (p->is_guest)
         text = "install libvirt and QEMU, and create the guest's networks.";
     if (p->home == DATA_REPLICATED)
-        text = arena_printf(w->a, "install %s, and set up its replication.", p->service);
-    VALUE_EACH (account, value_get(p->found, "accounts"))
-        if (p->home == DATA_STORAGE || p->home == DATA_SHARED)
-            text = arena_printf(w->a, "%s The user %s needs the UID %" PRIu64 ".", text,
-                                value_text(account, "name"), value_number(account, "uid"));
-    VALUE_EACH (data, value_get(p->found, "data")) {
+        text = arena_printf(w->a, "install %sand set up the replication.", list_software(w));
+    if (p->home == DATA_STORAGE || p->home == DATA_SHARED)
+        align_accounts(w);
+    VALUE_EACH (data, p->data) {
         if (value_is_true(data, "shared"))
             text =
                 arena_printf(w->a, "%s Mount the storage of %s.", text, value_text(data, "path"));
@@ -105,12 +162,18 @@ static void stop_unit(const struct writer *w)
 
     if (w->p->home == DATA_REPLICATED) /* A unit in a set on all nodes may stay enabled. */
         return;
-    VALUE_EACH (unit, value_get(w->p->found, "starters"))
-        if (unit->type == VALUE_STR)
-            units_word = arena_printf(w->a, "%s %s", units_word, quoted(w, unit->str));
+    for (unsigned i = 0; i < w->p->part_count; i++) {
+        VALUE_EACH (unit, value_get(w->p->parts[i].found, "starters")) {
+            const char *word =
+                unit->type == VALUE_STR ? arena_printf(w->a, " %s", quoted(w, unit->str)) : "";
+
+            if (strstr(units_word, word) == nullptr)
+                units_word = arena_printf(w->a, "%s%s", units_word, word);
+        }
+    }
     struct step *step =
         add_step(w, "prepare", STEP_ON_ALL,
-                 "stop and disable the unit. From now on the cluster decides where it runs.");
+                 "stop and disable the service. From now on the cluster decides where it runs.");
 
     /* `disable --now` succeeds without stopping a service that has only an init script. */
     COMMAND(w, step, "systemctl disable%s", units_word);
@@ -185,15 +248,18 @@ static void format_if_empty(const struct writer *w)
     COMMAND(w, step, "mkfs.ext4 -q %s", quoted(w, w->p->storage));
 }
 
-/* Once the group exists, any node may have mounted its storage. */
+/* Once the service is handed over, any node may have mounted its storage. */
 static struct step *add_storage_step(const struct writer *w, const char *text)
 {
+    const struct group_proposal *p = w->p;
+    const char *noun = p->existing != nullptr ? "resource" : "group";
     struct step *step =
         add_step(w, "prepare", STEP_HERE,
-                 arena_printf(w->a, "%s Once the group exists, this step does nothing.", text));
+                 arena_printf(w->a, "%s Once the %s exists, this step does nothing.", text, noun));
 
-    COMMAND(w, step, "holdfast group show %s 2>&1 | grep -q GROUP_NOT_FOUND",
-            shell_operand(w->p->group).text);
+    COMMAND(w, step, "holdfast %s show %s 2>&1 | grep -q %s_NOT_FOUND", noun,
+            shell_operand(p->existing != nullptr ? p->parts[0].resource : p->group).text,
+            p->existing != nullptr ? "RESOURCE" : "GROUP");
     return step;
 }
 
@@ -207,11 +273,12 @@ static struct step *copy_data(const struct writer *w)
     struct step *step = add_storage_step(
         w, arena_printf(w->a,
                         "copy the data to %s.%s The old files stay on %s, and are no longer used. "
-                        "To repeat a failed copy, first remove data.partial%s.",
+                        "To repeat a failed copy, first remove %s%s.",
                         p->storage, p->mounts_storage ? " No other node may have it mounted." : "",
-                        p->node, p->mounts_storage ? ", and unmount the storage" : ""));
+                        p->node, strrchr(partial, '/') + 1,
+                        p->mounts_storage ? ", and unmount the storage" : ""));
 
-    COMMAND(w, step, "mkdir -p %s", directory);
+    COMMAND(w, step, "%s %s", p->shares_disk ? "mountpoint -q" : "mkdir -p", directory);
     if (p->mounts_storage)
         COMMAND(w, step, "mount %s %s", quoted(w, p->storage), directory);
     COMMAND(w, step, "mkdir %s", quoted(w, partial));
@@ -249,29 +316,85 @@ static void complete_definition(const struct writer *w)
                           w->p->file, w->p->type));
 }
 
+/* A missing copy would fail the group, and so interrupt the services that it has already. */
+static void extend_group(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    const char *both = arena_printf(w->a, "holdfast export %s | cat - %s",
+                                    shell_operand(p->group).text, quoted(w, p->file));
+
+    COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
+            "%s | holdfast plan -", both);
+    struct step *step = add_step(w, "apply", STEP_HERE, "add the service to the group.");
+
+    if (p->shares_disk)
+        COMMAND(w, step, "test -d %s", quoted(w, p->copies));
+    COMMAND(w, step, "%s | holdfast apply - --wait", both);
+}
+
+static void order_existing_parts(const struct writer *w)
+{
+    struct step *step = nullptr;
+
+    for (const struct service_part *part = w->p->parts; part < w->p->parts + w->p->part_count;
+         part++) {
+        VALUE_EACH (name, part->is_managed ? value_get(part->found, "needs") : nullptr) {
+            const struct service_part *needed = proposal_find_part(w->p, name);
+
+            if (needed == nullptr || needed->is_managed)
+                continue;
+            if (step == nullptr)
+                step = add_step(w, "check", STEP_HERE, "let the service start before its clients.");
+            if (step->command_count < STEP_COMMANDS_MAX)
+                COMMAND(w, step, "holdfast resource depend %s",
+                        shell_operand_with(part->resource, "--on", needed->resource).text);
+        }
+    }
+}
+
+/* A set has no owner that it could leave. */
+static void prove_failover(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    const char *of_node =
+        arena_printf(w->a, "holdfast cluster drill %s", shell_operand(p->node).text);
+    const char *text = "prove the failover.";
+
+    if (p->mounts_storage)
+        text = "prove the failover. The drill fails if the plan has said that the disk waits for "
+               "fencing: follow docs/how-to/fencing.md first.";
+    struct step *step = add_step(w, "check", STEP_HERE, text);
+
+    if (p->home == DATA_REPLICATED) {
+        add_command(w, step, of_node);
+        return;
+    }
+    step->commands[step->command_count++] =
+        arena_printf(w->a, "# This moves only the group; %s would move all groups.", of_node);
+    step->commands[step->command_count++] =
+        arena_printf(w->a, "holdfast group drill %s", shell_operand(p->group).text);
+}
+
 static void finish(const struct writer *w)
 {
     const struct group_proposal *p = w->p;
     const char *file_word = quoted(w, p->file);
 
-    COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
-            "holdfast plan %s", file_word);
-    COMMAND(w, add_step(w, "apply", STEP_HERE, "create and start the group."),
-            "holdfast apply %s --wait", file_word);
+    if (p->existing != nullptr) {
+        extend_group(w);
+        order_existing_parts(w);
+    } else {
+        COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
+                "holdfast plan %s", file_word);
+        COMMAND(w, add_step(w, "apply", STEP_HERE, "create and start the group."),
+                "holdfast apply %s --wait", file_word);
+    }
     if (p->is_guest)
         COMMAND(w,
                 add_step(w, "check", STEP_HERE,
                          "let the cluster hold the guest's definition, for the other nodes."),
-                "holdfast guest adopt %s", shell_operand(proposal_service_resource(p)).text);
-    const char *drill = "prove the failover. The drill moves all groups of the node away and back.";
-
-    if (p->mounts_storage)
-        drill = arena_printf(w->a,
-                             "%s It fails if the plan has said that the disk waits for fencing: "
-                             "follow docs/how-to/fencing.md first.",
-                             drill);
-    COMMAND(w, add_step(w, "check", STEP_HERE, drill), "holdfast cluster drill %s",
-            shell_operand(p->node).text);
+                "holdfast guest adopt %s", shell_operand(p->parts[0].resource).text);
+    prove_failover(w);
 }
 
 const struct steps *proposal_list_steps(const struct group_proposal *p)

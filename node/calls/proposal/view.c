@@ -31,9 +31,34 @@ static const char *describe_ports(const struct group_proposal *p)
                         count > PORTS_SHOWN_MAX ? " and further ports" : "");
 }
 
+static void write_parts(const struct group_proposal *p, struct sink *s)
+{
+    for (const struct service_part *part = p->parts + 1; part < p->parts + p->part_count; part++) {
+        const char *tie = value_text(part->found, "tie");
+
+        if (tie[0] != '\0')
+            sink_str(s, arena_printf(p->a,
+                                     "The unit %s belongs to it: %s. `--without %s` leaves "
+                                     "it out.",
+                                     part->name, tie, part->name));
+    }
+    if (p->existing != nullptr)
+        sink_str(s,
+                 arena_printf(p->a, "It joins the group %s, and can use its storage and address.",
+                              p->group));
+}
+
+static void write_checks(const struct group_proposal *p, struct sink *s)
+{
+    for (const struct service_part *part = p->parts; part < p->parts + p->part_count; part++)
+        if (value_get_map(part->found, "check") != NULL)
+            sink_str(s, arena_printf(p->a, "%s passes a health check that %s.",
+                                     p->part_count > 1 ? part->name : "It",
+                                     value_text(value_get(part->found, "check"), "asks")));
+}
+
 static void write_findings(const struct group_proposal *p, struct sink *s)
 {
-    const struct value *check = value_get_map(p->found, "check");
     bool is_running = value_is_true(p->found, "running");
 
     sink_kv_array_begin(s, "findings");
@@ -42,11 +67,10 @@ static void write_findings(const struct group_proposal *p, struct sink *s)
                              : p->is_container ? "container"
                                                : "unit",
                              p->service, is_running ? "runs" : "is stopped", p->node));
+    write_parts(p, s);
     if (is_running && !p->is_guest)
         sink_str(s, describe_ports(p));
-    if (check != NULL)
-        sink_str(
-            s, arena_printf(p->a, "It passes a health check that %s.", value_text(check, "asks")));
+    write_checks(p, s);
     VALUE_EACH (data, value_get(p->found, "data"))
         sink_str(s, arena_printf(p->a, "%s counts as %s: %s.", value_text(data, "path"),
                                  value_is_true(data, "shared") ? "data on shared storage" : "data",
@@ -55,8 +79,8 @@ static void write_findings(const struct group_proposal *p, struct sink *s)
         sink_str(s,
                  p->is_container || p->is_guest
                      ? "No data was found."
-                     : "No data was found, but a directory that it uses only now and then cannot "
-                       "be seen. --directories names one.");
+                     : "No data was found. If it has some, use the service while it is watched, or "
+                       "name its directories with --directories.");
     sink_end(s);
 }
 
@@ -140,6 +164,12 @@ void proposal_write(const struct group_proposal *p, struct sink *s)
     sink_kv_str(s, "type", p->type);
     sink_kv_str(s, "service", p->service);
     sink_kv_str(s, "group", p->group);
+    sink_kv_str(s, "file", p->file);
+    sink_kv_bool(s, "group_exists", p->existing != nullptr);
+    sink_kv_array(s, "services", p->part_count);
+    for (unsigned i = 0; i < p->part_count; i++)
+        sink_str(s, p->parts[i].name);
+    sink_kv_bool(s, "is_watched", value_is_true(p->found, "is_watched"));
     write_findings(p, s);
     write_remarks(p, s);
     write_questions(p, s);

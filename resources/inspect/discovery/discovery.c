@@ -1,4 +1,5 @@
 /* The process `holdfast-monitor discover` of protocol.h. */
+#include <grp.h>
 #include <pwd.h>
 #include <signal.h>
 #include <sys/stat.h>
@@ -9,16 +10,21 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "resources/driver/standby_question.h"
+#include "resources/inspect/discovery/contents.h"
 #include "resources/inspect/discovery/finders.h"
 #include "resources/inspect/discovery/health_check.h"
 #include "resources/inspect/discovery/known_programs.h"
 #include "resources/inspect/discovery/storage.h"
+#include "resources/inspect/discovery/watch.h"
+#include "resources/inspect/identity.h"
 #include "resources/inspect/local_ports.h"
 #include "resources/inspect/places.h"
 #include "resources/os/process_setup.h"
 #include "resources/schema/types.h"
 
 enum { LAST_TRIAL_MS = DISCOVERY_MS - 8000 };
+/* A distribution fixes the ids below the first of these, and people have those from the second. */
+enum { ID_FIRST_ALLOCATED = 100, ID_FIRST_PERSON = 1000, ID_LAST_PERSON = 60000 };
 
 static const struct finder {
     const char *type, *manager;
@@ -73,6 +79,8 @@ static void find_and_describe(struct subject *s, const char *name)
     }
     s->type = chosen->type;
     s->is_running = best.outcome == SUBJECT_RUNNING;
+    if (chosen != finders && value_array_or_empty(s->question, "services")->len > 0)
+        subject_refuse(s, "%s is no unit, and only units can be named together", name);
     chosen->describe(s, &best);
     if (s->refusal == NULL && !text_is_printable(s->name))
         subject_refuse(s, "the name %s is too long, or not printable", s->name);
@@ -157,13 +165,6 @@ static void note_addresses(struct subject *s, const struct value *known)
 
 /* -------------------------------------------------------------------- answer */
 
-static void write_texts(struct sink *out, const char *key, const struct text_set *set)
-{
-    sink_kv_array(out, key, set->count);
-    for (unsigned i = 0; i < set->count; i++)
-        sink_str(out, set->items[i]);
-}
-
 static void write_ports(const struct subject *s, struct sink *out)
 {
     sink_kv_array(out, "ports", s->port_count);
@@ -186,15 +187,48 @@ static void write_data(const struct subject *s, struct sink *out)
         sink_kv_bool(out, "shared", d->is_shared);
         sink_kv_bool(out, "in_layer", d->is_in_layer);
     }
-    sink_kv_array_begin(out, "accounts");
-    for (unsigned i = 0; i < s->account_count; i++) {
-        const struct passwd *user = getpwuid(s->accounts[i].uid);
+}
 
-        if (user == NULL || !text_is_printable(user->pw_name))
+/* systemd gives the files of a DynamicUser to whichever high id it has chosen. */
+static bool id_may_differ(unsigned id)
+{
+    return id >= ID_FIRST_ALLOCATED && id <= ID_LAST_PERSON;
+}
+
+static void write_account(struct sink *out, const char *name, const char *id_key, unsigned id,
+                          const char *declaration)
+{
+    if (!id_may_differ(id) || !text_is_printable(declaration))
+        return;
+    sink_map(out, 3);
+    sink_kv_str(out, "name", name);
+    sink_kv_uint(out, id_key, id);
+    sink_kv_str(out, "declaration", id < ID_FIRST_PERSON ? declaration : nullptr);
+}
+
+static void write_accounts(struct subject *s, struct sink *out)
+{
+    sink_kv_array_begin(out, "accounts");
+    for (unsigned i = 0; i < s->owning_users.count; i++) {
+        const struct passwd *user = getpwnam(s->owning_users.items[i]);
+
+        if (user == nullptr)
             continue;
-        sink_map(out, 2);
-        sink_kv_str(out, "name", user->pw_name);
-        sink_kv_uint(out, "uid", user->pw_uid);
+        const char *group = identity_group_name(user->pw_gid);
+
+        text_set_add(&s->owning_groups, group);
+        write_account(out, user->pw_name, "uid", user->pw_uid,
+                      arena_printf(s->a, "u %s %u:%s - %s %s", user->pw_name, user->pw_uid, group,
+                                   user->pw_dir, user->pw_shell));
+    }
+    sink_end(out);
+    sink_kv_array_begin(out, "groups");
+    for (unsigned i = 0; i < s->owning_groups.count; i++) {
+        const struct group *group = getgrnam(s->owning_groups.items[i]);
+
+        if (group != nullptr)
+            write_account(out, group->gr_name, "gid", group->gr_gid,
+                          arena_printf(s->a, "g %s %u", group->gr_name, group->gr_gid));
     }
     sink_end(out);
 }
@@ -214,55 +248,112 @@ static void write_check(struct subject *s, uint64_t end_ms, struct sink *out)
 
     if (check.kind == NULL)
         return;
-    sink_kv_map(out, "check", 3);
+    sink_kv_map(out, "check", 4);
+    sink_kv_str(out, "connects", check.connects);
     sink_kv_str(out, "kind", check.kind);
     sink_kv_str(out, "value", check.value);
     sink_kv_str(out, "asks", check.asks);
 }
 
-static void write_findings(struct subject *s, uint64_t end_ms, struct sink *out)
+/* Write what a service has once for each of its units. */
+static void write_unit(struct subject *s, bool has_checks, uint64_t end_ms, struct sink *out)
 {
     const struct value *known = known_program_of(s), *details = message_to_value(&s->details, s->a);
-    bool is_guest = strcmp(s->type, "vm") == 0;
 
-    sink_kv_str(out, "type", s->type);
     sink_kv_str(out, "name", s->name);
-    sink_kv_bool(out, "running", s->is_running);
     sink_str(out, "properties");
     sink_value(out, message_to_value(&s->properties, s->a));
     for (uint32_t i = 0; i < details->len; i++) {
         sink_value(out, &details->pairs[i].key);
         sink_value(out, &details->pairs[i].value);
     }
-    if (!is_guest && s->is_running)
+    if (has_checks && s->is_running)
         write_check(s, end_ms, out);
-    else if (!is_guest)
+    else if (has_checks)
         subject_gap(s, "The service does not run, so its ports, its open files and a health check "
                        "are not known. Start it, and repeat the command.");
-    note_addresses(s, known);
-    note_other_directories(s);
     if (value_get(known, "advice") != NULL)
         subject_note(s, "%s", value_text(known, "advice"));
+}
+
+static void take_remarks_and_ports(struct subject *s, const struct subject *unit)
+{
+    for (unsigned i = 0; i < unit->notes.count; i++)
+        subject_note(s, "%s: %s", unit->name, unit->notes.items[i]);
+    for (unsigned i = 0; i < unit->gaps.count; i++)
+        subject_gap(s, "%s: %s", unit->name, unit->gaps.items[i]);
+    for (unsigned i = 0; i < unit->port_count && s->port_count < RECORD_PORTS_MAX; i++)
+        s->ports[s->port_count++] = unit->ports[i];
+}
+
+/* The trials of each unit leave time for those of the rest. */
+static uint64_t share_time(uint64_t end_ms, unsigned units_left)
+{
+    uint64_t now_ms = clock_boot_ms();
+
+    return now_ms < end_ms ? now_ms + (end_ms - now_ms) / units_left : end_ms;
+}
+
+static void write_units(struct subject *s, uint64_t end_ms, struct sink *out)
+{
+    write_unit(s, strcmp(s->type, "vm") != 0, share_time(end_ms, s->unit_count), out);
+    sink_kv_array_begin(out, "others");
+    for (unsigned i = 1; i < s->unit_count; i++) {
+        struct subject *unit = s->units[i];
+
+        sink_map_begin(out);
+        write_unit(unit, !unit->is_managed, share_time(end_ms, s->unit_count - i), out);
+        sink_end(out);
+        if (!unit->is_managed)
+            take_remarks_and_ports(s, unit);
+    }
+    sink_end(out);
+}
+
+static void write_findings(struct subject *s, uint64_t end_ms, struct sink *out)
+{
+    sink_kv_str(out, "type", s->type);
+    sink_kv_bool(out, "running", s->is_running);
+    if (s->shown != nullptr)
+        contents_survey(s);
+    if (s->bears_host_name != nullptr) {
+        sink_kv_str(out, "host_name", s->host_name);
+        sink_kv_str(out, "bears_host_name", s->bears_host_name->path);
+    }
+    write_units(s, end_ms, out);
+    note_addresses(s, known_program_of(s));
+    note_other_directories(s);
     write_ports(s, out);
     write_data(s, out);
-    write_texts(out, "notes", &s->notes);
-    write_texts(out, "gaps", &s->gaps);
+    write_accounts(s, out);
+    text_set_write(&s->notes, "notes", out);
+    text_set_write(&s->gaps, "gaps", out);
 }
 
 static void discover(struct subject *s, const struct value *input, struct sink *out)
 {
+    const char *dir = value_text(input, "dir"), *service = value_text(input, "service");
+    bool wants_watch = value_number(input, "watch_ms") > 0;
     uint64_t end_ms = clock_boot_ms() + LAST_TRIAL_MS;
     struct storage storage = {0};
 
-    find_and_describe(s, value_text(input, "service"));
+    if (!wants_watch)
+        watch_finish(dir, service, s->a);
+    bool is_watched = wants_watch && watch_await(dir, service, s->a);
+
+    find_and_describe(s, service);
     if (s->refusal == NULL && value_get_array(input, "directories") != NULL)
         replace_data(s, value_get_array(input, "directories"));
     if (s->refusal == NULL && value_text(input, "storage")[0] != '\0')
         storage = storage_examine(s, value_text(input, "storage"), value_get(input, "devices"));
+    if (is_watched && (s->refusal != NULL || s->shown == nullptr || !s->is_running))
+        watch_finish(dir, service, s->a);
+    else if (wants_watch && !is_watched)
+        subject_gap(s, "The service could not be watched. Try again later.");
+    else
+        sink_kv_bool(out, "is_watched", is_watched);
     if (s->refusal != NULL) {
         sink_kv_str(out, "refusal", s->refusal);
-        message_release(&s->properties);
-        message_release(&s->details);
         return;
     }
     if (storage.kind != NULL)
@@ -274,7 +365,8 @@ int discovery_main(void)
 {
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value *input = standby_read_check_input(&a);
-    struct subject s = {.a = &a, .mentions = {.a = &a}};
+    struct subject s = {
+        .a = &a, .question = input, .mentions = {.a = &a}, .units = {&s}, .unit_count = 1};
     struct message answer;
 
     if (value_text(input, "dir")[0] == '\0')
@@ -282,6 +374,10 @@ int discovery_main(void)
     self_offer_to_oom_killer();
     signal(SIGPIPE, SIG_IGN);
     (void)mkdir(value_text(input, "dir"), 0700);
+    if (value_is_true(input, "watch")) {
+        watch_run(value_text(input, "dir"), value_text(input, "service"), &a);
+        return 0;
+    }
     s.lookup = path_lookup_new(value_text(input, "dir"));
     message_begin_map(&s.properties);
     message_begin_map(&s.details);
@@ -290,7 +386,11 @@ int discovery_main(void)
 
     (void)file_write_all(STDOUT_FILENO, encoded->data, encoded->len);
     message_release(&answer);
-    bytes_release(&s.pids);
+    for (unsigned i = 0; i == 0 || i < s.unit_count; i++) {
+        message_release(&s.units[i]->properties);
+        message_release(&s.units[i]->details);
+        bytes_release(&s.units[i]->pids);
+    }
     path_lookup_free(s.lookup);
     return 0;
 }

@@ -17,6 +17,7 @@ struct target {
     const char *host;
     uint16_t port;
     bool is_udp;
+    bool is_for_clients; /* It is a port of TCP on all addresses. */
 };
 
 struct trials {
@@ -70,7 +71,8 @@ static void choose_targets(struct trials *t)
         if (best == NULL)
             return;
         t->targets[t->count++] =
-            (struct target){host_on_every_node(best), best->port, best->is_udp};
+            (struct target){host_on_every_node(best), best->port, best->is_udp,
+                            !best->is_udp && name_is_in_list(best->address, "0.0.0.0 ::")};
     }
 }
 
@@ -124,7 +126,8 @@ static struct health_check try_check(const struct trials *t, const struct value 
                                      const struct target *at)
 {
     struct arena *a = t->s->a;
-    struct health_check c = {"Command", value_text(known, "command"), value_text(known, "asks")};
+    struct health_check c = {"Command", value_text(known, "command"), value_text(known, "asks"),
+                             at->port, nullptr};
     uint32_t limit_ms = TRIAL_MS;
 
     value_get_u32(known, "trial_ms", &limit_ms);
@@ -182,7 +185,7 @@ static struct health_check try_connection(const struct trials *t)
         return (struct health_check){0};
     const struct target *at = &t->targets[0];
     struct health_check c = {"Tcp", arena_printf(t->s->a, "%s:%u", at->host, at->port),
-                             "only connects to its port"};
+                             "only connects to its port", at->port, nullptr};
 
     if (!probe_passes(t, &c, TRIAL_MS))
         return (struct health_check){0};
@@ -191,6 +194,19 @@ static struct health_check try_connection(const struct trials *t)
                 "notice that it hangs. Set CheckCommand to a request of its client.",
                 at->port);
     return c;
+}
+
+/* Clients may use any of the ports, so the service is not ready while one is closed. */
+static const char *try_other_ports(const struct trials *t, uint16_t checked)
+{
+    const char *opens = "";
+
+    for (const struct target *at = t->targets; at < t->targets + t->count; at++)
+        if (at->is_for_clients && at->port != checked && !port_is_ephemeral(at->port))
+            opens = arena_printf(t->s->a, "%s </dev/tcp/%s/%u", opens, at->host, at->port);
+    const char *command = arena_printf(t->s->a, "timeout 10 bash -c 'true%s'", opens);
+
+    return opens[0] != '\0' && command_passes(command, TRIAL_MS) ? command : nullptr;
 }
 
 struct health_check health_check_choose(struct subject *s, uint64_t end_ms)
@@ -211,5 +227,7 @@ struct health_check health_check_choose(struct subject *s, uint64_t end_ms)
                     s->port_count == 0 ? "the service listens on no port"
                     : t.count == 0     ? "the service listens on no address that every node has"
                                        : "none of the known requests was answered");
+    else
+        c.connects = try_other_ports(&t, c.port);
     return c;
 }

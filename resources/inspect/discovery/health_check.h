@@ -7,6 +7,8 @@
 struct health_check {
     const char *kind; /* "Http", "Command" or "Tcp"; NULL: no check has passed. */
     const char *value, *asks;
+    uint16_t port;
+    const char *connects; /* A command that connects to the service's other ports, or NULL. */
 };
 
 /* Get the first check that passes, and note what it cannot see. No trial begins after `end_ms` of

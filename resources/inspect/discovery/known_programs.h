@@ -8,6 +8,7 @@
  *     advice         a sentence for its administrator
  *   protocols      the checks to try on any service, after those of its programs
  *   engine_stores  directories of container engines, which are never a service's data as a whole
+ *   infrastructure patterns for the names of the units that serve the machine itself
  *
  * A check has these:
  *
@@ -23,7 +24,7 @@
 
 #include "resources/inspect/discovery/subject.h"
 
-/* Get one of the three lists, in the arena. */
+/* Get one of the lists, in the arena. */
 const struct value *known_list(const char *name, struct arena *a);
 /* Get the first entry of `programs` that applies to the service; NULL if none does. */
 const struct value *known_program_of(const struct subject *s);

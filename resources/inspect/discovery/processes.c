@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/os/process.h"
@@ -138,6 +139,27 @@ void processes_observe(struct subject *s,
     if (s->is_running && s->programs.count == 0)
         subject_gap(s, "No process of the service could be examined, so its ports and files may "
                        "be incomplete.");
+}
+
+static void ignore_path(const char *, unsigned, void *) {}
+
+void processes_note_sockets(struct subject *s, const struct local_socket *sockets)
+{
+    struct open_files_visit visit = {.on_path = ignore_path};
+    const pid_t *pids = (const pid_t *)(void *)s->pids.data;
+
+    for (size_t i = 0; i < s->pids.len / sizeof *pids && i < PROCESSES_MAX; i++)
+        open_files_visit(pids[i], &visit);
+    size_t count = visit.sockets.len / sizeof(uint64_t);
+
+    if (count == 0)
+        return;
+    qsort(visit.sockets.data, count, sizeof(uint64_t), compare_u64);
+    for (; sockets != nullptr; sockets = sockets->next)
+        if (bsearch(&sockets->inode, visit.sockets.data, count, sizeof(uint64_t), compare_u64))
+            text_set_add(sockets->is_listener ? &s->listens_at : &s->connects_to,
+                         sockets->endpoint);
+    bytes_release(&visit.sockets);
 }
 
 /* ------------------------------------------------------------ other processes */

@@ -2,6 +2,7 @@
 #ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROCESSES_H
 #define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROCESSES_H
 
+#include "resources/inspect/discovery/sockets.h"
 #include "resources/inspect/discovery/subject.h"
 
 /* A path that a process uses. The strings live in the subject's arena. */
@@ -16,6 +17,9 @@ struct process_path {
  * it is NULL, gets their working directories, and the files and volumes that they can write. */
 void processes_observe(struct subject *s,
                        void (*on_path)(struct subject *s, const struct process_path *p));
+
+/* Note where `s->pids` listen, and what they are connected to, among `sockets`. */
+void processes_note_sockets(struct subject *s, const struct local_socket *sockets);
 
 /* Set `ret[i]` to the name of a process outside the service that has a file in `s->data[i]` open
  * for writing, or else to NULL. */

@@ -1,5 +1,6 @@
 #include "resources/inspect/discovery/subject.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,6 +38,22 @@ const char *text_set_join(const struct text_set *set, struct arena *a)
     return set->count > JOINED_MAX
                ? arena_printf(a, "%s and %u more", joined, set->count - JOINED_MAX)
                : joined;
+}
+
+void text_set_write(const struct text_set *set, const char *key, struct sink *out)
+{
+    sink_kv_array(out, key, set->count);
+    for (unsigned i = 0; i < set->count; i++)
+        sink_str(out, set->items[i]);
+}
+
+const char *text_find_word(const char *text, const char *word)
+{
+    for (const char *at = text; (at = strcasestr(at, word)) != nullptr; at++)
+        if ((at == text || !isalnum((unsigned char)at[-1])) &&
+            !isalnum((unsigned char)at[strlen(word)]))
+            return at;
+    return nullptr;
 }
 
 __attribute__((format(printf, 2, 0))) static const char *
@@ -112,6 +129,7 @@ bool text_is_printable(const char *text)
 
 void subject_add_account(struct subject *s, uid_t uid, gid_t gid)
 {
+    s->runs_as_root |= uid == 0;
     for (unsigned i = 0; i < s->account_count; i++)
         if (s->accounts[i].uid == uid)
             return;

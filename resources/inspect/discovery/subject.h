@@ -22,6 +22,11 @@ void text_set_add(struct text_set *set, const char *text);
 bool text_set_has(const struct text_set *set, const char *text);
 /* Join the first few strings with commas, and count the others. */
 const char *text_set_join(const struct text_set *set, struct arena *a);
+/* Write the set as a pair of a map. */
+void text_set_write(const struct text_set *set, const char *key, struct sink *out);
+
+/* Find `word` in `text` where no letter or digit adjoins it, ignoring case; NULL if nowhere. */
+const char *text_find_word(const char *text, const char *word);
 
 struct data_directory {
     const char *path;
@@ -38,8 +43,10 @@ struct subject_account {
     gid_t gid;
 };
 
+/* A service of several units has a subject for each. The first one also stands for the whole. */
 struct subject {
     struct arena *a;
+    const struct value *question; /* The input of protocol.h. */
     struct path_lookup *lookup;
     const char *type, *name;
     const char *refusal; /* Why no definition can be proposed; NULL: one can. */
@@ -55,6 +62,7 @@ struct subject {
     struct text_set programs; /* The file names of the processes' executables. */
     struct subject_account accounts[SUBJECT_ACCOUNTS_MAX]; /* Without root. */
     unsigned account_count;
+    bool runs_as_root; /* Some process does, and so may write anywhere for any client. */
     struct noted_port ports[RECORD_PORTS_MAX];
     unsigned port_count;
     struct mentions mentions;
@@ -64,6 +72,24 @@ struct subject {
     struct text_set disposable; /* The directories of its logs, caches and temporary files. */
     struct text_set doubtful;   /* Directories that may have data, but without a sign of it. */
     struct text_set notes, gaps;
+
+    /* Of a unit. */
+    const char *shown;   /* As in unit.h. */
+    const char *package; /* Or NULL. */
+    const char *tie;     /* A clause that says why it has joined; NULL: the user has named it. */
+    bool is_managed, is_left_out;
+    struct text_set packaged;                /* The paths that belong to its package alone. */
+    struct text_set listens_at, connects_to; /* Endpoints as in sockets.h. */
+    struct text_set needs;                   /* Names of other units of the service. */
+
+    /* Of the whole. */
+    struct subject *units[DISCOVERY_UNITS_MAX]; /* The first is this subject, of whatever type. */
+    struct subject *bystanders[TEXT_SET_MAX];   /* The other units that run on the node. */
+    unsigned unit_count, bystander_count;
+    struct text_set named;                       /* The ids of the units that the user has named. */
+    struct text_set owning_users, owning_groups; /* Of the files in `data`. */
+    const char *host_name;
+    const struct found_path *bears_host_name; /* In `data`; or NULL. */
 };
 
 #define SUBJECT_TEXT __attribute__((format(printf, 2, 3)))

@@ -1,18 +1,29 @@
-/* Finds and describes a systemd unit. */
+/* Finds and describes a systemd unit, and those that belong to it. */
+#include "resources/inspect/discovery/unit.h"
+
+#include <fnmatch.h>
 #include <pwd.h>
 
 #include "base/array.h"
 #include "base/text.h"
 #include "resources/inspect/discovery/finders.h"
 #include "resources/inspect/discovery/helper.h"
+#include "resources/inspect/discovery/known_programs.h"
+#include "resources/inspect/discovery/ties.h"
 #include "resources/inspect/discovery/unit_data.h"
+#include "resources/inspect/discovery/watch.h"
 #include "resources/inspect/places.h"
 
 static const char shown_properties[] =
     "--property=Id,LoadState,ActiveState,UnitFileState,ControlGroup,Type,RemainAfterExit,User,"
     "DynamicUser,PAMName,StandardInput,ExecStart,ExecStop,Environment,EnvironmentFiles,"
     "StateDirectory,CacheDirectory,LogsDirectory,ReadWritePaths,ConsistsOf,PartOf,TriggeredBy,"
-    "WantedBy,RequiredBy,BoundBy,UpheldBy,Wants,Requires,BindsTo";
+    "WantedBy,RequiredBy,BoundBy,UpheldBy,Wants,Requires,BindsTo,After,Before,Names,SubState,"
+    "InvocationID,FragmentPath,SourcePath,ExecStartEx,MainPID";
+
+static const char packages_script[] = {
+#embed "packages.sh" suffix(, 0)
+};
 
 /* The time for the ExecStop of a unit that systemd cannot stop by killing it. */
 #define STOP_COMMAND_BUDGET "10s"
@@ -31,13 +42,23 @@ static bool field_is(const char *shown, const char *key, const char *value, stru
     return shown != NULL && strcmp(helper_field(shown, key, a), value) == 0;
 }
 
-static void add_words(struct text_set *set, const char *shown, const char *key, struct arena *a)
+struct text_set unit_words(const char *shown, const char *keys, struct arena *a)
 {
-    char *rest = arena_strdup(a, helper_field(shown, key, a));
+    struct text_set words = {};
 
-    for (const char *word; (word = strsep(&rest, " ")) != NULL;)
-        if (word[0] != '\0')
-            text_set_add(set, word);
+    for (char *other_keys = arena_strdup(a, keys); other_keys != nullptr;) {
+        char *rest = arena_strdup(a, helper_field(shown, strsep(&other_keys, " "), a));
+
+        for (const char *word; (word = strsep(&rest, " ")) != nullptr;)
+            if (word[0] != '\0')
+                text_set_add(&words, word);
+    }
+    return words;
+}
+
+static const char *name_of(const char *shown, struct arena *a)
+{
+    return path_without_suffix(helper_field(shown, "Id", a), a);
 }
 
 static bool is_service(const char *unit)
@@ -51,23 +72,56 @@ static bool is_active(const char *shown, struct arena *a)
            field_is(shown, "ActiveState", "reloading", a);
 }
 
-/* Get the running services for which a unit such as Debian's postgresql only stands. */
-static struct text_set list_running_parts(const char *shown, struct arena *a)
+bool unit_is_infrastructure(const char *shown, struct arena *a)
 {
-    struct text_set parts = {0}, running = {0};
+    VALUE_EACH (pattern, known_list("infrastructure", a))
+        if (fnmatch(pattern->str, name_of(shown, a), 0) == 0)
+            return true;
+    return false;
+}
 
-    if (field_is(shown, "Type", "oneshot", a) && field_is(shown, "ExecStop", "", a))
-        add_words(&parts, shown, "ConsistsOf", a);
-    for (unsigned i = 0; i < parts.count; i++) {
-        const char *part = is_service(parts.items[i]) ? show_unit(parts.items[i], a) : NULL;
+struct text_set unit_list_running(struct arena *a)
+{
+    struct text_set running = {};
+    const char *all = show_unit("*.service", a);
 
-        if (is_active(part, a) && !field_is(part, "Type", "oneshot", a))
-            text_set_add(&running, parts.items[i]);
+    for (const char *end; all != nullptr && *all != '\0'; all = end + strspn(end, "\n")) {
+        end = strstr(all, "\n\n");
+        end = end != nullptr ? end : all + strlen(all);
+        const char *shown = arena_strndup(a, all, (size_t)(end - all));
+
+        if (field_is(shown, "SubState", "running", a) && !unit_is_infrastructure(shown, a))
+            text_set_add(&running, shown);
     }
     return running;
 }
 
-struct sighted systemd_unit_find(const char *type, const char *name, struct arena *a)
+static bool is_target(const char *shown, struct arena *a)
+{
+    return strcmp(path_suffix(helper_field(shown, "Id", a)), "target") == 0;
+}
+
+/* Get the `shown` of the running services for which a target, or a unit such as Debian's
+ * postgresql, only stands. */
+static struct text_set list_running_parts(const char *shown, struct arena *a)
+{
+    struct text_set parts = {}, running = {};
+
+    if (is_target(shown, a))
+        parts = unit_words(shown, "ConsistsOf Wants Requires", a);
+    else if (field_is(shown, "Type", "oneshot", a) && field_is(shown, "ExecStop", "", a))
+        parts = unit_words(shown, "ConsistsOf", a);
+    for (unsigned i = 0; i < parts.count; i++) {
+        const char *part = is_service(parts.items[i]) ? show_unit(parts.items[i], a) : NULL;
+
+        if (is_active(part, a) && !field_is(part, "Type", "oneshot", a) &&
+            !unit_is_infrastructure(part, a))
+            text_set_add(&running, part);
+    }
+    return running;
+}
+
+struct sighted systemd_unit_find(const char *, const char *name, struct arena *a)
 {
     /* systemctl would take these characters for a pattern or a path. */
     if (strpbrk(name, "*?[/") != NULL)
@@ -78,20 +132,17 @@ struct sighted systemd_unit_find(const char *type, const char *name, struct aren
         return (struct sighted){.outcome = SUBJECT_UNREACHABLE};
     if (field_is(shown, "LoadState", "not-found", a))
         return (struct sighted){.outcome = SUBJECT_ABSENT};
-    struct text_set parts = list_running_parts(shown, a);
+    bool runs = is_active(shown, a) || list_running_parts(shown, a).count > 0;
 
-    if (parts.count == 1)
-        return systemd_unit_find(type, parts.items[0], a);
-    return (struct sighted){.outcome = is_active(shown, a) ? SUBJECT_RUNNING : SUBJECT_STOPPED,
-                            .shown = shown};
+    return (struct sighted){.outcome = runs ? SUBJECT_RUNNING : SUBJECT_STOPPED, .shown = shown};
 }
 
 /* The driver has the last word (resources/types/systemd/refusal.h), but it speaks only after the
  * service has been stopped for the hand-over. */
-static void refuse_if_unmanageable(struct subject *s, const char *id, const char *shown)
+static void refuse_if_unmanageable(struct subject *s)
 {
     struct arena *a = s->a;
-    struct text_set parts = list_running_parts(shown, a);
+    const char *shown = s->shown, *id = helper_field(shown, "Id", a);
 
     if (strcmp(path_suffix(id), "timer") == 0)
         subject_refuse(s, "%s is a timer. Follow docs/how-to/run-a-job-once.md instead", id);
@@ -102,9 +153,8 @@ static void refuse_if_unmanageable(struct subject *s, const char *id, const char
                        helper_field(shown, "LoadState", a));
     else if (name_is_in_list(id, "holdfastd.service"))
         subject_refuse(s, "%s is Holdfast itself", id);
-    else if (parts.count > 1)
-        subject_refuse(s, "%s only stands for other units. Name one of these: %s", id,
-                       text_set_join(&parts, a));
+    else if (!text_is_printable(id))
+        subject_refuse(s, "the name %s is too long, or not printable", id);
     else if (field_is(shown, "Type", "oneshot", a) &&
              (!field_is(shown, "RemainAfterExit", "yes", a) || field_is(shown, "ExecStop", "", a)))
         subject_refuse(s,
@@ -119,27 +169,42 @@ static void refuse_if_unmanageable(struct subject *s, const char *id, const char
             s, "%s has StandardInput=, which Holdfast cannot manage. Remove that setting", id);
 }
 
-/* Disabling any other unit would take more away than this service, such as a firewall's rules. */
-static bool only_stands_for(const char *shown, const char *id, struct arena *a)
+static bool is_unit_of_service(const struct subject *s, const char *id)
 {
-    return field_is(shown, "Type", "oneshot", a) && field_is(shown, "ExecStop", "", a) &&
-           field_is(shown, "ConsistsOf", id, a) &&
-           strstr(helper_field(shown, "ExecStart", a), "/true ; argv[]=") != NULL;
+    for (unsigned i = 0; i < s->unit_count; i++)
+        if (field_is(s->units[i]->shown, "Id", id, s->a))
+            return true;
+    return false;
+}
+
+/* Disabling any other unit would take more away than this service, such as a firewall's rules. */
+static bool only_stands_for(const char *shown, const struct subject *s)
+{
+    struct arena *a = s->a;
+
+    if (shown == nullptr ||
+        (is_target(shown, a) && !field_is(shown, "UnitFileState", "enabled", a)))
+        return false;
+    struct text_set parts = list_running_parts(shown, a);
+
+    for (unsigned i = 0; i < parts.count; i++)
+        if (!is_unit_of_service(s, helper_field(parts.items[i], "Id", a)))
+            return false;
+    return is_target(shown, a) ||
+           (field_is(shown, "Type", "oneshot", a) && field_is(shown, "ExecStop", "", a) &&
+            strstr(helper_field(shown, "ExecStart", a), "/true ; argv[]=") != NULL);
 }
 
 /* Holdfast starts only the service, and so only the sockets that the service pulls in. */
-static void note_sockets(struct subject *s, const char *shown)
+static void note_sockets(struct subject *unit)
 {
-    static const char *const pulls[] = {"Wants", "Requires", "BindsTo"};
-    struct text_set triggers = {0}, pulled = {0};
+    struct text_set triggers = unit_words(unit->shown, "TriggeredBy", unit->a);
+    struct text_set pulled = unit_words(unit->shown, "Wants Requires BindsTo", unit->a);
 
-    add_words(&triggers, shown, "TriggeredBy", s->a);
-    for (unsigned i = 0; i < COUNT(pulls); i++)
-        add_words(&pulled, shown, pulls[i], s->a);
     for (unsigned i = 0; i < triggers.count; i++)
         if (strcmp(path_suffix(triggers.items[i]), "socket") == 0 &&
             !text_set_has(&pulled, triggers.items[i]))
-            subject_gap(s,
+            subject_gap(unit,
                         "It is not known whether the service listens without %s, which the steps "
                         "disable. If it needs that socket, add Requires=%s to the service on "
                         "every node.",
@@ -148,31 +213,28 @@ static void note_sockets(struct subject *s, const char *shown)
 
 /* Its sockets, timers and the unit that stands for it belong to the service. Other units that pull
  * it in are the administrator's decision. */
-static void write_starters(struct subject *s, const char *id, const char *shown)
+static void write_starters(struct subject *s, struct subject *unit)
 {
-    static const char *const pulls[] = {"WantedBy", "RequiredBy", "BoundBy", "UpheldBy"};
-    struct text_set own = {0}, wholes = {0}, others = {0};
-    struct sink *out = &s->details.msgpack.sink;
+    struct text_set own = unit_words(unit->shown, "TriggeredBy", s->a);
+    struct text_set others =
+        unit_words(unit->shown, "PartOf WantedBy RequiredBy BoundBy UpheldBy", s->a);
+    struct text_set wholes = unit_words(unit->shown, "PartOf", s->a);
 
-    add_words(&own, shown, "TriggeredBy", s->a);
-    add_words(&wholes, shown, "PartOf", s->a);
-    for (unsigned i = 0; i < wholes.count; i++)
-        if (only_stands_for(show_unit(wholes.items[i], s->a), id, s->a))
-            text_set_add(&own, wholes.items[i]);
-    for (unsigned i = 0; i < COUNT(pulls); i++)
-        add_words(&others, shown, pulls[i], s->a);
-    sink_kv_array_begin(out, "starters");
-    for (unsigned i = 0; i < own.count; i++)
-        sink_str(out, own.items[i]);
-    sink_str(out, id);
-    sink_end(out);
-    for (unsigned i = 0; i < others.count; i++)
-        if (is_service(others.items[i]) && !text_set_has(&own, others.items[i]) &&
-            field_is(show_unit(others.items[i], s->a), "UnitFileState", "enabled", s->a))
+    for (unsigned i = 0; i < others.count; i++) {
+        const char *id = others.items[i], *shown = show_unit(id, s->a);
+        bool may_be_whole = text_set_has(&wholes, id) || text_set_has(&s->named, id);
+
+        if (may_be_whole && only_stands_for(shown, s))
+            text_set_add(&own, id);
+        else if (is_service(id) && !is_unit_of_service(s, id) &&
+                 field_is(shown, "UnitFileState", "enabled", s->a))
             subject_note(s,
-                         "%s would start this unit at boot, and Holdfast then refuses to start "
-                         "it. Remove that dependency, or disable that unit on every node.",
-                         others.items[i]);
+                         "%s would start %s at boot, and Holdfast then refuses to start it. "
+                         "Remove that dependency, or disable that unit on every node.",
+                         id, unit->name);
+    }
+    text_set_add(&own, helper_field(unit->shown, "Id", s->a));
+    text_set_write(&own, "starters", &unit->details.msgpack.sink);
 }
 
 static void note_declared_directories(struct subject *s, const char *shown)
@@ -185,9 +247,8 @@ static void note_declared_directories(struct subject *s, const char *shown)
                  {"ReadWritePaths", ""}};
 
     for (unsigned i = 0; i < COUNT(kinds); i++) {
-        struct text_set words = {0};
+        struct text_set words = unit_words(shown, kinds[i].setting, s->a);
 
-        add_words(&words, shown, kinds[i].setting, s->a);
         for (unsigned w = 0; w < words.count; w++) {
             const char *word = words.items[w] + strspn(words.items[w], "-+");
             const char *path = arena_printf(s->a, "%s%s", kinds[i].parent, word);
@@ -211,26 +272,207 @@ static void note_declared_command(struct subject *s, const char *shown)
                      arena_strdup(s->a, helper_field(shown, settings[i], s->a)), true);
 }
 
+/* ------------------------------------------------------------- the node's units */
+
+static const char *unit_file(const struct subject *unit)
+{
+    const char *init_script = helper_field(unit->shown, "SourcePath", unit->a);
+
+    return init_script[0] != '\0' ? init_script
+                                  : helper_field(unit->shown, "FragmentPath", unit->a);
+}
+
+static struct subject *unit_at(struct subject *s, unsigned position)
+{
+    return position < s->unit_count ? s->units[position] : s->bystanders[position - s->unit_count];
+}
+
+/* Get the output of packages.sh. */
+static const char *ask_package_manager(struct subject *s)
+{
+    const char *argv[5 + DISCOVERY_UNITS_MAX + TEXT_SET_MAX] = {"/bin/sh", "-c", packages_script,
+                                                                "packages"};
+    int status;
+
+    for (unsigned i = 0; i < s->unit_count + s->bystander_count; i++)
+        argv[4 + i] = arena_printf(s->a, "%s:%s", unit_file(unit_at(s, i)),
+                                   helper_field(unit_at(s, i)->shown, "MainPID", s->a));
+    return helper_run(argv, s->a, &status);
+}
+
+/* Without a package, only the unit's name says where its files may be. */
+static void note_package(struct subject *unit, const char *packages)
+{
+    static const char *const parents[] = {"/etc", "/var/lib", "/srv"};
+    const char *package = helper_field(packages, unit_file(unit), unit->a);
+    const char *prefix = arena_printf(unit->a, "%s:", unit_file(unit));
+
+    unit->package = package[0] != '\0' ? package : nullptr;
+    for (char *rest = arena_strdup(unit->a, packages), *line; (line = strsep(&rest, "\n"));)
+        if (text_starts_with(line, prefix))
+            text_set_add(&unit->packaged, line + strlen(prefix));
+    for (unsigned i = 0; unit->package == nullptr && i < COUNT(parents); i++)
+        text_set_add(&unit->packaged, arena_printf(unit->a, "%s/%s", parents[i], unit->name));
+}
+
+static void examine_units(struct subject *s)
+{
+    const char *packages = ask_package_manager(s);
+    const struct local_socket *sockets = local_sockets_list(s->a);
+
+    for (unsigned i = 0; i < s->unit_count + s->bystander_count; i++) {
+        struct subject *unit = unit_at(s, i);
+
+        note_package(unit, packages);
+        subject_list_processes(unit, helper_field(unit->shown, "ControlGroup", s->a));
+        note_declared_command(unit, unit->shown);
+        note_declared_directories(unit, unit->shown);
+        processes_observe(unit, unit_data_note_used);
+        processes_note_sockets(unit, sockets);
+        watch_recall(unit, value_text(s->question, "dir"));
+        unit_data_search(unit);
+    }
+}
+
+/* Return whether the question's `list` has a unit that the properties `keys` of `shown` name. */
+static bool is_in_list(const struct subject *s, const char *list, const char *shown,
+                       const char *keys)
+{
+    struct text_set names = unit_words(shown, keys, s->a);
+
+    VALUE_EACH (name, value_get(s->question, list))
+        if (name->type == VALUE_STR &&
+            (text_set_has(&names, name->str) ||
+             text_set_has(&names, arena_printf(s->a, "%s.service", name->str))))
+            return true;
+    return false;
+}
+
+/* The first unit is described in `s` itself. */
+static struct subject *unit_new(struct subject *s, const char *shown)
+{
+    struct subject *unit = s->shown == nullptr ? s : arena_alloc(s->a, sizeof *unit);
+
+    unit->a = unit->mentions.a = s->a;
+    unit->lookup = s->lookup;
+    unit->shown = shown;
+    unit->name = name_of(shown, s->a);
+    unit->is_running = is_active(shown, s->a);
+    unit->is_one_of_many = strchr(unit->name, '@') != NULL;
+    unit->is_managed = is_in_list(s, "managed", shown, "Names");
+    unit->is_left_out = is_in_list(s, "without", shown, "Names PartOf");
+    refuse_if_unmanageable(unit);
+    return unit;
+}
+
+static void add_named_unit(struct subject *s, const char *shown)
+{
+    struct text_set parts = list_running_parts(shown, s->a);
+
+    text_set_add(&s->named, helper_field(shown, "Id", s->a));
+    if (parts.count == 0)
+        text_set_add(&parts, shown);
+    for (unsigned i = 0; i < parts.count; i++) {
+        if (is_unit_of_service(s, helper_field(parts.items[i], "Id", s->a)) ||
+            is_in_list(s, "without", parts.items[i], "Names"))
+            continue;
+        struct subject *unit = unit_new(s, parts.items[i]);
+
+        if (unit->refusal != nullptr)
+            subject_refuse(s, "%s", unit->refusal);
+        else if (s->unit_count == DISCOVERY_UNITS_MAX)
+            subject_refuse(s, "a service can have at most %d units", DISCOVERY_UNITS_MAX);
+        else
+            s->units[s->unit_count++] = unit;
+    }
+}
+
+static void add_named_units(struct subject *s, const struct sighted *first)
+{
+    s->unit_count = 0;
+    add_named_unit(s, first->shown);
+    VALUE_EACH (name, value_get(s->question, "services")) {
+        const char *text = name->type == VALUE_STR ? name->str : "";
+        struct sighted found = systemd_unit_find("systemd", text, s->a);
+
+        if (found.shown != nullptr)
+            add_named_unit(s, found.shown);
+        else
+            subject_refuse(s, "no unit is named %s", text);
+    }
+    if (s->unit_count == 0)
+        subject_refuse(s, "--without leaves no unit");
+}
+
+/* A resolver is the machine's own, unless the user names it. */
+static void add_bystanders(struct subject *s)
+{
+    struct text_set running = unit_list_running(s->a);
+
+    for (unsigned i = 0; i < running.count; i++) {
+        struct subject *unit = unit_new(s, running.items[i]);
+        struct text_set later = unit_words(unit->shown, "Before", s->a);
+
+        if (unit->refusal == nullptr && !text_set_has(&later, "nss-lookup.target") &&
+            !is_unit_of_service(s, helper_field(unit->shown, "Id", s->a)))
+            s->bystanders[s->bystander_count++] = unit;
+    }
+}
+
+/* A client may connect to its database only for a request, and by a default that no file names. */
+static void note_bystanders(struct subject *s)
+{
+    struct text_set stateful = {};
+
+    for (unsigned i = 0; i < s->bystander_count; i++) {
+        struct subject *unit = s->bystanders[i];
+
+        if (unit->data_count > 0 && unit->listens_at.count > 0 && !unit->is_managed &&
+            !unit->is_left_out)
+            text_set_add(&stateful, unit->name);
+        bytes_release(&unit->pids);
+    }
+    if (stateful.count > 0)
+        subject_note(s,
+                     "These units have data and a local socket, but the service was not seen to "
+                     "use them: %s. If it does, name them too.",
+                     text_set_join(&stateful, s->a));
+}
+
+static void describe_unit(struct subject *s, struct subject *unit)
+{
+    struct sink *properties = message_begin_map(&unit->properties);
+    struct sink *details = message_begin_map(&unit->details);
+    const char *command = helper_field(unit->shown, "ExecStartEx", s->a);
+
+    sink_kv_str(properties, "ServiceName", unit->name);
+    if (field_is(unit->shown, "RemainAfterExit", "yes", s->a))
+        sink_kv_str(properties, "TerminateBudget", STOP_COMMAND_BUDGET);
+    sink_kv_str(details, "package", unit->package);
+    sink_kv_str(details, "tie", unit->tie);
+    sink_kv_bool(details, "refuses_host_name",
+                 strstr(command, "privileged") != nullptr ||
+                     strstr(command, "no-setuid") != nullptr);
+    sink_kv_bool(details, "managed", unit->is_managed);
+    text_set_write(&unit->needs, "needs", details);
+    if (unit->is_managed)
+        return;
+    write_starters(s, unit);
+    note_sockets(unit);
+}
+
 void systemd_unit_describe(struct subject *s, const struct sighted *found)
 {
-    const char *shown = found->shown, *id = helper_field(shown, "Id", s->a);
-    struct sink *properties = &s->properties.msgpack.sink;
-
-    refuse_if_unmanageable(s, id, shown);
+    add_named_units(s, found);
     if (s->refusal != NULL)
         return;
-    s->name = path_without_suffix(id, s->a);
-    s->is_one_of_many = strchr(id, '@') != NULL;
-    sink_kv_str(properties, "ServiceName", s->name);
-    if (field_is(shown, "RemainAfterExit", "yes", s->a))
-        sink_kv_str(properties, "TerminateBudget", STOP_COMMAND_BUDGET);
-    write_starters(s, id, shown);
-    note_sockets(s, shown);
-    subject_list_processes(s, helper_field(shown, "ControlGroup", s->a));
-    note_declared_command(s, shown);
-    note_declared_directories(s, shown);
-    processes_observe(s, unit_data_note_used);
-    unit_data_search(s);
-    if (field_is(shown, "DynamicUser", "yes", s->a))
-        s->account_count = 0; /* systemd gives the files to whichever UID it has chosen. */
+    add_bystanders(s);
+    examine_units(s);
+    ties_join_units(s);
+    unit_data_merge(s);
+    note_bystanders(s);
+    message_release(&s->properties);
+    message_release(&s->details);
+    for (unsigned i = 0; i < s->unit_count; i++)
+        describe_unit(s, s->units[i]);
 }

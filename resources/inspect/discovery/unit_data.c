@@ -1,22 +1,23 @@
 #include "resources/inspect/discovery/unit_data.h"
 
-#include <ctype.h>
-#include <sys/param.h>
+#include <dirent.h>
+#include <pwd.h>
 #include <sys/stat.h>
 
 #include "base/array.h"
 #include "base/text.h"
+#include "resources/inspect/discovery/contents.h"
 #include "resources/inspect/discovery/known_programs.h"
 #include "resources/inspect/file_contents.h"
-#include "resources/inspect/identity.h"
 #include "resources/inspect/places.h"
 
 enum {
     ENTRIES_MAX = 2000, /* Of one directory. */
     DEPTH_MAX = 3,
-    VISITS_MAX = 400, /* Of one search below a directory. */
+    VISITS_MAX = 600, /* Of one search for configuration, or for an account's directories. */
     TEXT_BYTES_MAX = 256 << 10,
-    STEM_BYTES_MIN = 3,
+    UID_FIRST_PERSON = 1000,
+    ID_NOBODY = 65534,
 };
 
 /* -------------------------------------------------------------------- places */
@@ -145,6 +146,14 @@ void unit_data_note_used(struct subject *s, const struct process_path *p)
         text_set_add(&s->doubtful, f->path);
 }
 
+void unit_data_note_written(struct subject *s, const char *path)
+{
+    const struct found_path *f = path_lookup(s->lookup, path);
+
+    if (exists(f))
+        add_directory_of(s, f, "it was seen to write there", false);
+}
+
 void unit_data_note_declared(struct subject *s, const char *setting, const char *path)
 {
     const struct found_path *f = path_lookup(s->lookup, path);
@@ -171,64 +180,31 @@ static bool is_writable_by_service(const struct subject *s, const struct found_p
 }
 
 /* A service that runs only as root may have written any file that is newer than its start. */
-static bool may_have_written(const struct subject *s, const struct found_path *f)
+static bool may_have_written(struct subject *s, const struct found_path *f)
 {
     return f->kind == PATH_FILE && place_may_hold_data(f->path) &&
            (s->account_count > 0 ? is_writable_by_service(s, f)
                                  : s->started_ms != 0 && f->modified_ms >= s->started_ms);
 }
 
-static bool has_written_file(struct subject *s, const struct found_path *directory, unsigned depth,
-                             unsigned *visits)
-{
-    for (const struct directory_entry *e = found_path_list(directory, ENTRIES_MAX, s->a);
-         e != NULL && e->name != NULL && ++*visits < VISITS_MAX; e++) {
-        const struct found_path *f =
-            path_lookup(s->lookup, found_path_child(directory, e->name, s->a));
-
-        if (f->parent == directory &&
-            (may_have_written(s, f) || (f->kind == PATH_DIRECTORY && depth < DEPTH_MAX &&
-                                        has_written_file(s, f, depth + 1, visits))))
-            return true;
-    }
-    return false;
-}
-
 static bool seems_written(struct subject *s, const struct found_path *directory)
 {
     return is_writable_by_service(s, directory) ||
-           has_written_file(s, directory, 1, &(unsigned){0});
+           contents_find(s, directory, may_have_written) != nullptr;
 }
 
-/* Compare the first words of two names: "redis" is that of redis-server and of redis.conf. A
- * daemon's final "d" is ignored. */
-static bool has_same_stem(const char *a, const char *b)
+static bool has_read(const struct subject *s, const char *path)
 {
-    size_t a_len = 0, b_len = 0;
-
-    while (isalpha((unsigned char)a[a_len]))
-        a_len++;
-    while (isalpha((unsigned char)b[b_len]))
-        b_len++;
-    size_t len = MIN(a_len, b_len);
-    const char *longer = a_len > b_len ? a : b;
-
-    return len >= STEM_BYTES_MIN && strncasecmp(a, b, len) == 0 &&
-           (a_len == b_len || (MAX(a_len, b_len) == len + 1 && longer[len] == 'd'));
-}
-
-static bool is_named_after_service(const struct subject *s, const char *name)
-{
-    for (unsigned i = 0; i < s->account_count; i++)
-        if (name_equal(name, identity_user_name(s->accounts[i].uid)))
+    for (const struct source_text *t = s->mentions.texts; t != nullptr; t = t->next)
+        if (strcmp(t->path, path) == 0)
             return true;
-    return has_same_stem(name, s->name);
+    return false;
 }
 
 static void read_configuration(struct subject *s, const struct found_path *f, unsigned depth,
                                unsigned *visits)
 {
-    if (++*visits > VISITS_MAX || name_is_leftover(path_name(f->path)))
+    if (++*visits > VISITS_MAX || name_is_leftover(path_name(f->path)) || has_read(s, f->path))
         return;
     char *text = f->kind == PATH_FILE ? file_contents_text(f, TEXT_BYTES_MAX, s->a) : NULL;
 
@@ -244,26 +220,53 @@ static void read_configuration(struct subject *s, const struct found_path *f, un
                                depth + 1, visits);
 }
 
+/* A package's scripts name the paths of many cases that do not apply. */
+static void read_own_scripts(struct subject *s)
+{
+    for (const struct mention *m = s->mentions.first; m != nullptr; m = m->next) {
+        const struct found_path *f = path_lookup(s->lookup, m->word[0] == '/' ? m->word : "/");
+        char *text = f->kind == PATH_FILE && !place_is_packaged(f->path) && !has_read(s, f->path)
+                         ? file_contents_text(f, TEXT_BYTES_MAX, s->a)
+                         : nullptr;
+
+        if (text != nullptr && (text_starts_with(text, "#!") ||
+                                name_is_in_list(path_suffix(f->path), "js php pl py rb sh")))
+            mentions_add(&s->mentions, TEXT_PROGRAM, f->path, text, false);
+    }
+}
+
 /* The start was not observed, and a server closes its configuration once it has read it. */
 static void read_configurations(struct subject *s)
 {
-    const struct found_path *etc = path_lookup(s->lookup, "/etc");
     unsigned visits = 0;
 
+    if (s->package == nullptr)
+        read_own_scripts(s);
     for (const struct mention *m = s->mentions.first; m != NULL; m = m->next)
         if (m->word[0] == '/' && place_is_configuration(m->word) &&
             !place_is_machine_specific(m->word))
             read_configuration(s, path_lookup(s->lookup, m->word), DEPTH_MAX, &visits);
-    for (const struct directory_entry *e = found_path_list(etc, ENTRIES_MAX, s->a);
-         e != NULL && e->name != NULL && !s->is_one_of_many; e++)
-        if (is_named_after_service(s, e->name))
-            read_configuration(s, path_lookup(s->lookup, found_path_child(etc, e->name, s->a)), 1,
-                               &visits);
+    /* The package's directories are those of all instances. */
+    if (s->is_one_of_many && visits > 0)
+        s->packaged.count = 0;
+    for (unsigned i = 0; i < s->packaged.count; i++)
+        if (path_is_within(s->packaged.items[i], "/etc"))
+            read_configuration(s, path_lookup(s->lookup, s->packaged.items[i]), 0, &visits);
 }
 
 static bool is_served_content(const char *path)
 {
     return path_is_within(path, "/srv") || path_is_within(path, "/var/www");
+}
+
+/* A server that runs as root writes with its own rights, or with those of each client. */
+static bool may_write_for_clients(const struct subject *s, const struct found_path *directory)
+{
+    bool is_for_programs =
+        path_is_within(directory->path, "/opt") || path_is_within(directory->path, "/usr");
+    bool is_roots_alone = directory->uid == 0 && (directory->mode & (S_IWGRP | S_IWOTH)) == 0;
+
+    return s->runs_as_root && !(is_for_programs && is_roots_alone);
 }
 
 static void weigh_mention(struct subject *s, const struct mention *m)
@@ -287,27 +290,94 @@ static void weigh_mention(struct subject *s, const struct mention *m)
                          true);
     else if (f->kind == PATH_DIRECTORY && is_served_content(f->path) && !is_working_directory)
         add_directory(s, f, arena_printf(s->a, "%s names it as content to serve", source), true);
+    else if (m->source->kind == TEXT_SETTINGS && may_write_for_clients(s, f))
+        add_directory(s, f, arena_printf(s->a, "%s names it, and it may write there", source),
+                      true);
     else if (f->kind == PATH_DIRECTORY && place_is_state(f->path))
         text_set_add(&s->doubtful, f->path);
 }
 
-static void weigh_namesakes(struct subject *s, const char *parent_path)
+/* A setting such as ~/mail means a directory of each client. The whole home moves, because its
+ * owner could make root mount elsewhere. */
+static void weigh_homes(struct subject *s, const struct source_text *t)
 {
-    const struct found_path *parent = path_lookup(s->lookup, parent_path);
+    for (const char *at = t->text; (at = strstr(at, "~/")) != nullptr; at++) {
+        const char *name = arena_strndup(s->a, at + 1, strcspn(at + 1, " \t\r\n\"':;,"));
+        const struct passwd *user;
 
-    for (const struct directory_entry *e = found_path_list(parent, ENTRIES_MAX, s->a);
-         e != NULL && e->name != NULL; e++) {
-        if (!is_named_after_service(s, e->name))
-            continue;
-        const struct found_path *f =
-            path_lookup(s->lookup, found_path_child(parent, e->name, s->a));
+        setpwent();
+        for (unsigned i = 0; name[1] != '\0' && i < ENTRIES_MAX && (user = getpwent()); i++)
+            if (user->pw_uid >= UID_FIRST_PERSON && user->pw_dir[0] == '/' &&
+                path_lookup(s->lookup, arena_printf(s->a, "%s%s", user->pw_dir, name))->kind ==
+                    PATH_DIRECTORY)
+                add_directory(s, path_lookup(s->lookup, user->pw_dir),
+                              arena_printf(s->a, "%s names ~%s", t->path, name), true);
+        endpwent();
+    }
+}
 
-        if (f->kind != PATH_DIRECTORY || !path_suggests_data(f->path))
+static void weigh_packaged(struct subject *s, const struct found_path *f)
+{
+    if (f->kind != PATH_DIRECTORY || !path_suggests_data(f->path) ||
+        !(place_is_state(f->path) || path_is_within(f->path, "/srv")))
+        return;
+    if (s->runs_as_root || s->account_count == 0 || seems_written(s, f))
+        add_directory(s, f, "it is the service's own directory, and it may write there", true);
+    else
+        text_set_add(&s->doubtful, f->path);
+}
+
+void unit_data_search(struct subject *s)
+{
+    for (unsigned i = 0; i < s->doubtful.count; i++) {
+        const struct found_path *f = path_lookup(s->lookup, s->doubtful.items[i]);
+
+        if (seems_written(s, f))
+            add_directory(s, f, "it is the working directory, and it may write there", true);
+    }
+    VALUE_EACH (path, value_get(known_program_of(s), "data"))
+        add_directory(s, path_lookup(s->lookup, path->str), "this program is known to write there",
+                      true);
+    read_configurations(s);
+    for (unsigned i = 0; i < s->packaged.count; i++)
+        weigh_packaged(s, path_lookup(s->lookup, s->packaged.items[i]));
+    for (const struct mention *m = s->mentions.first; m != NULL; m = m->next)
+        if (m->word[0] == '/')
+            weigh_mention(s, m);
+    for (const struct source_text *t = s->mentions.texts; t != nullptr; t = t->next)
+        if (t->kind == TEXT_SETTINGS && s->runs_as_root)
+            weigh_homes(s, t);
+}
+
+/* ------------------------------------------------------------ the whole service */
+
+static bool is_of_another_service(struct subject *s, const char *path)
+{
+    for (unsigned i = 0; i < s->bystander_count; i++)
+        if (subject_data_contains(s->bystanders[i], path))
+            return true;
+    return path_is_within(path, DISCOVERY_STORAGE_PARENT) || is_in_engine_store(s, path);
+}
+
+/* An application's own code may name its directory, and no configuration. */
+static void search_owned(struct subject *s, const struct found_path *directory, unsigned depth,
+                         unsigned *visits)
+{
+    for (const struct directory_entry *e = found_path_list(directory, ENTRIES_MAX, s->a);
+         e != nullptr && e->name != nullptr && *visits < VISITS_MAX; e++) {
+        const char *path = found_path_child(directory, e->name, s->a);
+
+        if ((e->type != DT_DIR && e->type != DT_UNKNOWN) || !path_suggests_data(path) ||
+            subject_data_contains(s, path) || is_of_another_service(s, path))
             continue;
-        if (s->account_count == 0 || seems_written(s, f))
-            add_directory_of(s, f, "it is named after the service, which may write there", true);
-        else
-            text_set_add(&s->doubtful, f->path);
+        const struct found_path *f = path_lookup(s->lookup, path);
+
+        *visits += depth > 1;
+        if (f->kind == PATH_DIRECTORY && is_writable_by_service(s, f) && f->uid != ID_NOBODY &&
+            f->gid != ID_NOBODY)
+            add_directory(s, f, "an account of the service owns it", true);
+        else if (f->kind == PATH_DIRECTORY && depth < DEPTH_MAX)
+            search_owned(s, f, depth + 1, visits);
     }
 }
 
@@ -356,26 +426,31 @@ static void rise_to_directories_of_root(struct subject *s)
     }
 }
 
-void unit_data_search(struct subject *s)
+static void take_over(struct subject *s, const struct subject *unit)
+{
+    for (unsigned i = 0; i < unit->data_count; i++)
+        subject_add_data(s, unit->data[i]);
+    for (unsigned i = 0; i < unit->account_count; i++)
+        subject_add_account(s, unit->accounts[i].uid, unit->accounts[i].gid);
+    for (unsigned i = 0; i < unit->disposable.count; i++)
+        text_set_add(&s->disposable, unit->disposable.items[i]);
+    for (unsigned i = 0; i < unit->doubtful.count; i++)
+        text_set_add(&s->doubtful, unit->doubtful.items[i]);
+}
+
+void unit_data_merge(struct subject *s)
 {
     static const char *const parents[] = {"/var/lib", "/var/spool", "/var/opt", "/var/local",
-                                          "/srv"};
+                                          "/var/www", "/srv",       "/opt"};
+    bool has_own_accounts = !s->is_one_of_many; /* The instances of a template share theirs. */
 
-    for (unsigned i = 0; i < s->doubtful.count; i++) {
-        const struct found_path *f = path_lookup(s->lookup, s->doubtful.items[i]);
-
-        if (seems_written(s, f))
-            add_directory(s, f, "it is the working directory, and it may write there", true);
+    for (unsigned i = 1; i < s->unit_count; i++) {
+        bytes_append(&s->pids, s->units[i]->pids.data, s->units[i]->pids.len);
+        if (!s->units[i]->is_managed)
+            take_over(s, s->units[i]);
     }
-    VALUE_EACH (path, value_get(known_program_of(s), "data"))
-        add_directory(s, path_lookup(s->lookup, path->str), "this program is known to write there",
-                      true);
-    for (unsigned i = 0; i < COUNT(parents) && !s->is_one_of_many; i++)
-        weigh_namesakes(s, parents[i]);
-    read_configurations(s);
-    for (const struct mention *m = s->mentions.first; m != NULL; m = m->next)
-        if (m->word[0] == '/')
-            weigh_mention(s, m);
+    for (unsigned i = 0; i < COUNT(parents) && s->account_count > 0 && has_own_accounts; i++)
+        search_owned(s, path_lookup(s->lookup, parents[i]), 1, &(unsigned){0});
     rise_to_directories_of_root(s);
     weigh_other_writers(s);
 }

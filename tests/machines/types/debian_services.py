@@ -20,7 +20,6 @@ class Service:
     fetch: str
     data: list[str]  # The directories that init must find.
     fetches_on_owner: bool = False
-    is_data_visible: bool = True  # Otherwise init must ask for the directories.
 
 
 MARIADB = "mariadb -h $IP -u shop -psecret shop -e"
@@ -116,8 +115,7 @@ UNKNOWN = [
                  install -d -o ftp /srv/ftp/incoming""",
         store=f"echo order | {CURL} -T - ftp://$IP/incoming/$WORD",
         fetch=f"{CURL} ftp://$IP/incoming/",
-        # Only a session's process uses that directory, which is the home of another user.
-        data=["/srv/ftp"], is_data_visible=False),
+        data=["/srv/ftp"]),
 ]
 
 

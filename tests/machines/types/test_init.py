@@ -28,7 +28,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(STATUS.get(self.path, 404))
         self.end_headers()
-http.server.HTTPServer((HOST, PORT), Handler).serve_forever()
+http.server.ThreadingHTTPServer((HOST, PORT), Handler).serve_forever()
 """
 SERVE_TCP = """
 import socket
@@ -75,8 +75,15 @@ def web(code: str = "", statuses: str = "{'/': 200}") -> str:
     return f"{code}\nSTATUS = {statuses}{SERVE_HTTP}"
 
 
+def start_in_terminal(host: Host, terminal: int, words: str) -> subprocess.Popen[str]:
+    return subprocess.Popen(["nsenter", "-t", str(host.machine.pid), "-m", "-n", "--root", "env",
+                             f"PATH={PATH}", "holdfast", "init", *words.split()], stdin=terminal,
+                            stderr=terminal, stdout=subprocess.PIPE, text=True)
+
+
 def service_table(proposed: Proposed, group: str) -> dict[str, Any]:
-    return tomllib.loads(proposed.definition)["group"][group]["resource"][f"{group}-app"]
+    table: dict[str, Any] = proposed.resources(group)[f"{group}-app"]
+    return table
 
 
 def test_data_is_told_from_logs_and_caches_and_follows_the_group(hosts: list[Host],
@@ -185,6 +192,106 @@ def test_only_the_units_of_the_service_are_disabled(hosts: list[Host]) -> None:
     assert proposed.says("listens without loose.socket") and "without needed" not in proposed.said
 
 
+SERVE_UNIX = """
+import socket
+local = socket.socket(socket.AF_UNIX)
+local.bind(PATH)
+local.listen()
+"""
+
+
+def test_the_units_of_a_service_are_found_and_ordered(hosts: list[Host]) -> None:
+    n1 = hosts[0]
+    n1.write("/etc/front.conf", "backend = unix:/run/back.sock\n# old = localhost:8075\n")
+    run_unit([n1], "store", 8070, web(), "StateDirectory=store", host="127.0.0.1")
+    run_unit([n1], "back", 8071, web(f"""PATH = "/run/back.sock"{SERVE_UNIX}
+kept = socket.create_connection(("127.0.0.1", 8000 + 70))"""))
+    run_unit([n1], "front", 8072, web("kept = __import__('socket').create_server(('', 8076))"),
+             "Environment=CONFIG=/etc/front.conf")
+    run_unit([n1], "indexer", 8073, web(), "ReadWritePaths=/var/lib/store")
+    run_unit([n1], "sidecar", 8074, web(), "[Unit]\nPartOf=front.service")
+    run_unit([n1], "stranger", 8075, web(), "StateDirectory=stranger")
+    run_unit([n1], "syslog-relay", 8077, web(), "ReadWritePaths=/var/lib/store")
+
+    proposed = init(n1, f"front {NO_ANSWERS}")
+    assert {table["ServiceName"]: table.get("needs", [])
+            for table in proposed.resources("front").values()} == {
+        "front": ["front-back"], "back": ["front-store"], "store": [], "indexer": [],
+        "sidecar": ["front-app"]}
+    for tie in ("front is set up to use the socket /run/back.sock of back",
+                "back connects to port 8070 of store", "store and indexer both use /var/lib/store",
+                "systemd stops sidecar along with front"):
+        assert proposed.says(tie)
+    assert "/8076" in service_table(proposed, "front")["CheckCommand"]
+
+    proposed = init(n1, f"front stranger --without back,sidecar {NO_ANSWERS}")
+    assert list(proposed.resources("front")) == ["front-app", "front-stranger"]
+    assert proposed.says("back is left out, although") and proposed.data() == ["/var/lib/stranger"]
+    n1.sh("systemctl stop front back store indexer stranger syslog-relay")
+
+
+def test_a_write_for_a_request_is_seen(hosts: list[Host]) -> None:
+    n1 = hosts[0]
+    n1.sh("mkdir -p /opt/unnamed")
+    run_unit([n1], "scribe", 8080, web().replace("def do_GET", """def do_PUT(self):
+        with open(self.path, "w") as file:
+            file.write("42")
+        self.send_error(409)
+    def do_GET"""))
+    assert init(n1, f"scribe {NO_ANSWERS}").data() == []
+    user, terminal = pty.openpty()
+    with start_in_terminal(n1, terminal, f"scribe {NO_ANSWERS}") as running:
+        said = b""
+        while b"press Enter" not in said:
+            said += os.read(user, 1 << 16)
+        try:
+            n1.sh("curl -s --noproxy '*' -X PUT http://localhost:8080/opt/unnamed/note")
+        finally:
+            os.write(user, b"\n")
+        assert running.wait(300) == 0
+    assert b"/opt/unnamed counts as data: it was seen to write there" in os.read(user, 1 << 16)
+    os.close(user)
+    os.close(terminal)
+    wait_for(lambda: not n1.succeeds("pgrep -f 'monitor [d]iscover'"), "the watcher stops", 60)
+
+
+def test_what_the_data_needs_on_other_nodes_is_said(hosts: list[Host]) -> None:
+    n1, n2, n3 = hosts
+    n1.sh("""groupadd --system --gid 871 wiki; useradd --system --uid 870 --gid wiki wiki
+        install -d -o wiki -g wiki /opt/wiki /opt/wiki/pages@$(hostname); touch /opt/wiki/app.py""")
+    n3.sh("useradd --system --uid 860 wiki")
+    run_unit([n1], "pedia", 8090, web(), "User=wiki")
+    proposed = init(n1, "pedia --data /shared --address none")
+    assert proposed.data() == ["/opt/wiki"] and proposed.says("a deployment to a standby has no")
+    assert service_table(proposed, "pedia")["HostName"] == n1.sh("hostname")
+    assert "needs the" not in n2.sh(proposed.script("sysusers"))
+    assert n2.sh("id -u wiki; id -g wiki").split() == ["870", "871"]
+    assert "The user wiki needs the UID 870" in n3.sh(proposed.script("sysusers"))
+    assert "HostName" not in service_table(init(n1, "pedia --data each --address none"), "pedia")
+
+
+@long
+def test_a_unit_joins_the_group_that_it_belongs_to(hosts: list[Host], disk: Disk) -> None:
+    n1, n2, _ = hosts
+    run_unit(hosts, "inbox", 8091, web(), "StateDirectory=inbox")
+    follow_steps(hosts, init(n1, f"inbox --data {disk.path} --address {ADDRESS}"))
+    n1.holdfast("group", "set", "inbox", "Priority=high")
+    settings = n1.holdfast("group", "get", "inbox")
+    run_unit(hosts, "reader", 8092, web(), "StateDirectory=inbox reader")
+    n1.write("/var/lib/reader/bookmark", "42")
+    assert "is in the group inbox" in refusal(n1, "reader --group other")
+    assert "does not run here" in refusal(n2, "reader")
+
+    proposed = init(n1, "reader")
+    assert list(proposed.resources("inbox")) == ["reader-var-lib-reader", "reader-app"]
+    assert not n1.succeeds(proposed.script("holdfast apply")), "the copy was skipped"
+    follow_steps(hosts, proposed)
+    assert n1.holdfast("group", "get", "inbox") == settings
+    n1.holdfast("group", "move", "inbox", "--to", "n2", "--wait")
+    assert n2.sh("cat /var/lib/reader/bookmark") == "42"
+    n1.sh(f"{CURL} http://{ADDRESS}:8091/ http://{ADDRESS}:8092/")
+
+
 def test_a_path_cannot_add_lines_to_the_output(hosts: list[Host]) -> None:
     n1 = hosts[0]
     run_unit([n1], "odd", 8021, web("""
@@ -202,14 +309,16 @@ def test_nothing_is_guessed_and_wrong_answers_are_refused(hosts: list[Host], dis
     run_unit([n1], "till", 8030, web(), "StateDirectory=till")
     assert "give --data and --address" in refusal(n1, "till")
     assert "give --address" in refusal(n1, "till --data none")
-    n1.holdfast("group", "create", "taken")
+    n1.holdfast("group", "create", "taken-app")
     n1.sh(f"mkswap {disk.path}")
     for words, reason in {
         f"nonesuch {NO_ANSWERS}": "no unit, container or guest is named nonesuch",
         f"till --node n2 {NO_ANSWERS}": "on n2: no unit",
         f"holdfastd {NO_ANSWERS}": "is Holdfast itself",
         f"systemd-journald.socket {NO_ANSWERS}": "is not a service",
-        f"till --group taken {NO_ANSWERS}": "the name taken is taken",
+        f"till --group taken {NO_ANSWERS}": "the name taken-app is taken",
+        f"till nonesuch {NO_ANSWERS}": "no unit is named nonesuch",
+        f"till --watch 2h {NO_ANSWERS}": "at most an hour",
         f"till --group a.b {NO_ANSWERS}": "letters, digits",
         "till --data elsewhere": "elsewhere is no place for data",
         "till --data /dev/nonesuch": "neither a block device nor a directory",
@@ -230,17 +339,15 @@ def test_a_terminal_is_asked_until_the_answers_fit(hosts: list[Host]) -> None:
     n1 = hosts[0]
     run_unit([n1], "kiosk", 8040, web(), "StateDirectory=kiosk")
     user, terminal = pty.openpty()
-    os.write(user, f"\nelsewhere\n each \n{ADDRESS}\n".encode())
-    done = subprocess.run(["nsenter", "-t", str(n1.machine.pid), "-m", "-n", "--root", "env",
-                           f"PATH={PATH}", "holdfast", "init", "kiosk"], stdin=terminal,
-                          stderr=terminal, stdout=subprocess.PIPE, text=True, timeout=300,
-                          check=True)
+    os.write(user, f"\n\nelsewhere\n each \n{ADDRESS}\n".encode())
+    definition, _ = start_in_terminal(n1, terminal, "kiosk").communicate(timeout=300)
     said = os.read(user, 1 << 16).decode()
     os.close(user)
     os.close(terminal)
+    assert said.index("Then press Enter") < said.index("counts as data")
     assert said.count("/var/lib/kiosk counts as data") == 1 and "is no place for data" in said
     assert said.index("Where is the data to live?") < said.index("At which floating IP")
-    assert 'MayDiffer = ["/var/lib/kiosk"]' in done.stdout and ADDRESS in done.stdout
+    assert 'MayDiffer = ["/var/lib/kiosk"]' in definition and ADDRESS in definition
 
 
 @long

@@ -4,7 +4,7 @@ import tomllib
 
 import pytest
 from debian_services import KNOWN, UNKNOWN, Service, install
-from handing_over import follow_steps, init, refusal
+from handing_over import follow_steps, init
 from hosts import Host, cluster, wait_for
 from machines import NETWORK, ONLY_DEBIANS_LIBRARIES
 from scsi_disks import scsi_disk, why_no_scsi_disks
@@ -42,11 +42,8 @@ def test_a_client_sees_its_data_after_the_move(service: Service) -> None:
             node.sh(f"systemctl enable {service.unit}; systemctl restart {service.unit}")
         store(service, client, n1, n1.address, "before")
 
-        words = f"{service.unit} --data {disk.path} --address {ADDRESS}"
-        if not service.is_data_visible:
-            assert "Name its directories with --directories" in refusal(n1, words)
-            words += f" --directories {','.join(service.data)}"
-        proposed = init(n1, words)
+        proposed = init(n1, f"{service.unit} --data {disk.path} --address {ADDRESS}")
+        assert proposed.says("install the package")
         follow_steps([n1, n2, n3], proposed)
 
         store(service, client, n1, ADDRESS, "after")

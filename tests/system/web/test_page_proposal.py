@@ -48,7 +48,7 @@ def test_rest_proposes_as_described_and_only_with_full_access(hosts: list[Host])
         answered = {**asked, "data": "each", "address": "none"}
         second = api("POST", "/definition/propose", answered).json
         assert second["definition"] == hosts[1].holdfast("init", "shop", "--data", "each",
-                                                         "--address", "none")
+                                                         "--address", "none", "--watch", "0")
 
 
 def test_the_console_leads_from_a_running_unit_to_its_group(hosts: list[Host]) -> None:
@@ -69,6 +69,7 @@ def test_the_console_leads_from_a_running_unit_to_its_group(hosts: list[Host]) -
         page.choose("Runs on", "n2")
         page.press("Look at it")
         page.wait_text("8080/tcp", "/var/lib/shop counts as data", within=DIALOG)
+        page.wait_text("now watches what the service writes", within=DIALOG)
         page.look_at("init-3-found")
         page.press("Propose a group")
         assert page.error_at(DATA) == "Choose an answer."
@@ -78,7 +79,7 @@ def test_the_console_leads_from_a_running_unit_to_its_group(hosts: list[Host]) -
         page.fill("Address", f"{NETWORK}.80")
         page.look_at("init-4-answered")
         page.press("Propose a group")
-        page.wait_text("Hand shop over", "holdfast cluster drill n2", within=DIALOG)
+        page.wait_text("Hand shop over", "holdfast group drill shop", within=DIALOG)
         page.look_at("init-5-steps")
         page.press("Preview")
         assert "Do the steps first" in page.error_at("I have done these steps")

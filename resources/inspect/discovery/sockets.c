@@ -1,0 +1,84 @@
+#include "resources/inspect/discovery/sockets.h"
+
+#include <arpa/inet.h>
+#include <linux/inet_diag.h>
+#include <linux/sock_diag.h>
+#include <linux/unix_diag.h>
+#include <netinet/tcp.h>
+#include <unistd.h>
+
+#include "resources/inspect/local_ports.h"
+#include "resources/os/netlink.h"
+
+struct listing {
+    struct arena *a;
+    const struct local_socket *first;
+};
+
+static void add_socket(struct listing *l, uint64_t inode, bool is_listener, const char *endpoint)
+{
+    const struct local_socket added = {inode, is_listener, endpoint, l->first};
+
+    l->first = memcpy(arena_alloc(l->a, sizeof added), &added, sizeof added);
+}
+
+/* Only the server's end of a connection has the name, which is its first attribute. */
+static void on_unix_socket(const struct nlmsghdr *m, void *data)
+{
+    struct listing *l = data;
+    const struct unix_diag_msg *s = (const void *)(m + 1);
+    const struct rtattr *name = (const void *)(s + 1);
+
+    if (m->nlmsg_len <= NLMSG_LENGTH(sizeof *s + sizeof *name) || name->rta_type != UNIX_DIAG_NAME)
+        return;
+    const uint32_t *peer = netlink_find(m, sizeof *s, UNIX_DIAG_PEER, sizeof *peer);
+    char *endpoint = arena_strndup(l->a, (const char *)(name + 1), name->rta_len - sizeof *name);
+
+    if (endpoint[0] == '\0')
+        endpoint[0] = '@';
+    add_socket(l, peer != nullptr ? *peer : s->udiag_ino, s->udiag_state == TCP_LISTEN, endpoint);
+}
+
+static void on_tcp_socket(const struct nlmsghdr *m, void *data)
+{
+    struct listing *l = data;
+    const struct inet_diag_msg *s = (const void *)(m + 1);
+
+    if (m->nlmsg_len < NLMSG_LENGTH(sizeof *s))
+        return;
+    bool is_local = memcmp(s->id.idiag_src, s->id.idiag_dst, sizeof s->id.idiag_src) == 0 ||
+                    (s->idiag_family == AF_INET && ntohl(s->id.idiag_dst[0]) >> 24 == 127);
+
+    if (is_local && !port_is_ephemeral(ntohs(s->id.idiag_dport)))
+        add_socket(l, s->idiag_inode, false, arena_printf(l->a, "%u", ntohs(s->id.idiag_dport)));
+}
+
+static void dump(const void *fixed, size_t len,
+                 void (*on_socket)(const struct nlmsghdr *m, void *data), struct listing *l)
+{
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    struct netlink_request request;
+
+    if (fd < 0)
+        return;
+    netlink_init(&request, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, fixed, len);
+    netlink_transact_on(fd, &request, on_socket, l);
+    close(fd);
+}
+
+const struct local_socket *local_sockets_list(struct arena *a)
+{
+    const struct unix_diag_req of_unix = {.sdiag_family = AF_UNIX,
+                                          .udiag_states = 1U << TCP_LISTEN | 1U << TCP_ESTABLISHED,
+                                          .udiag_show = UDIAG_SHOW_NAME | UDIAG_SHOW_PEER};
+    struct inet_diag_req_v2 of_tcp = {.sdiag_family = AF_INET,
+                                      .sdiag_protocol = IPPROTO_TCP,
+                                      .idiag_states = 1U << TCP_ESTABLISHED};
+    struct listing l = {.a = a};
+
+    dump(&of_unix, sizeof of_unix, on_unix_socket, &l);
+    dump(&of_tcp, sizeof of_tcp, on_tcp_socket, &l);
+    of_tcp.sdiag_family = AF_INET6;
+    dump(&of_tcp, sizeof of_tcp, on_tcp_socket, &l);
+    return l.first;
+}
