@@ -30,7 +30,7 @@ static const char *format_error(struct arena *a, const char *about, const struct
         return strcmp(o->message, o->reason.subject) != 0
                    ? o->message
                    : arena_printf(a, "resource %s is locked", o->reason.subject);
-    if (reason_is(&o->reason, "no-common-owner"))
+    if (reason_is(&o->reason, "no-common-owner") || reason_is(&o->reason, "data-elsewhere"))
         return detail;
     if (detail[0] == '\0' || name_equal(detail, name))
         return text;
@@ -75,6 +75,8 @@ static const struct {
      "alternatives: `holdfast resource depend RESOURCE --on '[a] or [b]'`"},
     {"no-alternative", "each alternative resource needs a possible owner; for an IP address, that "
                        "node must be in the address's subnet: `holdfast network list`"},
+    {"data-elsewhere", "`holdfast resource show RESOURCE` lists all places of its data"},
+    {"storage-missing", "`holdfast resource show RESOURCE` lists the mounts of its data"},
     {"awaits-fencing",
      "repeat the command when the wait is over: `holdfast cluster status` shows what "
      "the node's groups are waiting for"},

@@ -191,7 +191,7 @@ static const char *list_remedies(struct arena *a, const struct obstacles *all)
     for (unsigned i = 0, listed = 0; i < all->count && listed < REMEDIES_MAX; i++) {
         const char *remedy = all->items[i].remedy;
 
-        if (remedy != NULL)
+        if (remedy != NULL && (list == NULL || strstr(list, remedy) == NULL))
             list = listed++ == 0 ? remedy : arena_printf(a, "%s, or %s", list, remedy);
     }
     return list;

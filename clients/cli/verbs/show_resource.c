@@ -85,6 +85,24 @@ static void add_locks(struct table *t, const struct value *resource)
     }
 }
 
+static void add_data_places(struct table *t, const struct value *resource)
+{
+    struct arena *a = t->arena;
+
+    VALUE_EACH (p, value_get(resource, "data_places")) {
+        const char *node = text_field(a, p, "node");
+
+        pairs_add(
+            t, "data",
+            arena_printf(a, "%s on %s", text_field(a, p, "path"),
+                         text_has_value(node)
+                             ? arena_printf(a, "the own disk of %s", node)
+                             : arena_printf(a, "%s (%s), mounted at %s", text_field(a, p, "source"),
+                                            text_field(a, p, "type"),
+                                            text_field(a, p, "mount_point"))));
+    }
+}
+
 int run_resource_show(struct cli *cli)
 {
     struct arena *a = &cli->arena;
@@ -109,6 +127,7 @@ int run_resource_show(struct cli *cli)
     pairs_add(&t, "needs", text_needs(a, r));
     if (value_get_array(r, "possible") != NULL)
         pairs_add(&t, "possible owners", text_field(a, r, "possible"));
+    add_data_places(&t, r);
     pairs_add_known(&t, "alternative", text_field(a, r, "unused"));
     pairs_add_known(&t, "cannot run on", text_field(a, r, "refused"));
     pairs_add_known(&t, "type missing on", text_field(a, r, "type_missing_on"));

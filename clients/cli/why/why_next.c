@@ -142,6 +142,11 @@ void why_print_next_actions(struct why_run *s)
                 dependent);
         printed++;
     }
+    const char *data = text_field(s->a, s->group, "awaited_data");
+    if (text_has_value(data)) {
+        fprintf(s->out, "  %s\n", data);
+        printed++;
+    }
     printed += print_pending_resources(s);
     VALUE_EACH (step, value_get(s->group, "next")) {
         fprintf(s->out, "  %s: %s\n", text_in(s->a, s->now_ms, value_number(step, "at_ms")),

@@ -64,8 +64,8 @@ static const struct advice {
     {ERROR_CLUSTER_RESOURCE_TYPE_NOT_FOUND, "GET /api/v1/types lists the types"},
     {ERROR_HOST_NODE_NOT_AVAILABLE,
      "the node must be Up, and able to run all resources of the group"},
-    {ERROR_HOST_NODE_NOT_RESOURCE_OWNER,
-     "choose a node that is among the possible owners (`possible`) of each resource"},
+    {ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "choose a node that is among the possible owners "
+                                         "(`possible`) of each resource, and has its data"},
     {ERROR_CLUSTER_NODE_PAUSED, "resume the node with POST /api/v1/nodes/NODE/resume"},
     {ERROR_SHARING_PAUSED,
      "resume the node with POST /api/v1/nodes/NODE/resume, or wait until it has quorum"},

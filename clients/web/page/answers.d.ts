@@ -553,6 +553,7 @@ declare namespace answers {
         awaits_owner?: boolean;
         awaits_fencing?: boolean;
         fencing_reason?: string;
+        awaited_data?: string;
         cold_start_at_ms?: number;
         nowhere?: Placement;
         blockers?: Blocker[];
@@ -654,6 +655,7 @@ declare namespace answers {
         type_missing_on?: string[];
         changed_index?: number;
         down_in_maintenance?: boolean;
+        data_places?: DataPlace[];
         wanted_index?: number;
         definition_version?: number;
         at_cluster_start?: string;
@@ -721,6 +723,13 @@ declare namespace answers {
         remedy?: string;
         command?: string;
         text?: string;
+    }
+    interface DataPlace {
+        path: string;
+        node?: string;
+        mount_point?: string;
+        type?: string;
+        source?: string;
     }
     interface Notice {
         text: string;

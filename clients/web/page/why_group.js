@@ -17,6 +17,7 @@ import {
     ended,
     mark,
     note,
+    prose,
     stateText,
 } from './parts.js';
 import { actionButton } from './preview.js';
@@ -51,6 +52,7 @@ function nextView(group) {
             operation.queued ? ` waits: ${ended(operation.wait_text)}` : ' is in progress.'),
         group.awaited_dependent &&
         note('busy', `It waits until ${group.awaited_dependent}, which needs it, has stopped.`),
+        group.awaited_data && note('warning', prose(ended(group.awaited_data))),
         obstacle && note('critical', `${obstacle.resource} cannot stop: ${ended(obstacle.text)}`),
         group.may_still_run && note('warning', `It may still run on ${owner ?? 'a lost node'}` +
             (group.continues ? '.' : ', and waits until that is ruled out.')),

@@ -95,6 +95,8 @@ function body(answer) {
             resource.unused && ` This alternative is ${resource.unused}.`,
             providers?.length && ` It depends on ${providers.join(', ')}.`,
             possible && ` It may run only on ${possible.join(', ') || 'no node'}.`),
+        resource.data_places?.map(({ path, node, source }) =>
+            h('p', {}, `It has data in ${path}, on ${node ? `the own disk of ${node}` : source}.`)),
         !isOld(answer) && resource.role_text &&
         h('p', {}, resource.role ? 'Role: ' : 'Promotion: ', prose(ended(resource.role_text))),
         rolesView(answer, resource.roles),

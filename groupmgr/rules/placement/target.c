@@ -196,9 +196,9 @@ uint32_t target_for_online(struct cluster *c, struct group_record *g, bool choos
                       "%s requires %s, which %s does not meet, and no other node can take it",
                       g->group.name, group_unmet_requirement(&g->group, &g->owner->node),
                       g->owner->node.name);
-    const struct data_pin pin = group_data_pin(c, &g->group);
+    const struct data_pin pin = group_awaited_data(c, &g->group);
 
-    if (pin.resource != nullptr && (pin.is_lost || !node_is_up(g->owner)))
+    if (pin.resource != nullptr)
         return refuse_pinned(reply, pin);
     if (code == ERROR_HOST_NODE_NOT_RESOURCE_OWNER && !has_common_owner(c, g))
         return refuse(reply, code, "the resources of %s have no possible owner in common",

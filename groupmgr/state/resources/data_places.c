@@ -6,6 +6,7 @@
 #include "base/format/shell_quote.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/placement/groups_together.h"
+#include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/sets.h"
@@ -78,10 +79,19 @@ static bool is_named_by_property(const struct resource *r, const char *path)
     return false;
 }
 
+static bool has_scratch_volumes(const struct resource *r)
+{
+    for (const struct property *p = r->properties; p < r->properties + r->property_count; p++)
+        if (name_equal(p->name, "ScratchVolumes"))
+            return p->dword != 0;
+    return false;
+}
+
 static bool place_counts(const struct resource *r, const struct data_place *p)
 {
     const struct resource *definition = resource_definition(r);
-    bool is_on_each_node = group_is_set(group_definition(r->group)) || resource_is_promotion(r);
+    bool is_on_each_node = group_is_set(group_definition(r->group)) || resource_is_promotion(r) ||
+                           has_scratch_volumes(r);
 
     if ((p->kind == DATA_ON_OWN_DISK && is_on_each_node) ||
         (p->kind == DATA_NAMED_ON_MOUNT && !is_named_by_property(r, p->path)))
@@ -140,6 +150,13 @@ static bool node_has_own_disk_of(const struct node *n, const struct resource *r)
             name_equal(n->name, d->former_node));
 }
 
+const char *resource_data_node_name(const struct resource *r)
+{
+    const char *former = resource_record(r)->data->former_node;
+
+    return former != nullptr ? former : group_record(r->group)->owner->node.name;
+}
+
 struct data_pin resource_data_missing_on(const struct resource *r, const struct node *n)
 {
     const struct resource_data *d = resource_record(r)->data;
@@ -151,9 +168,7 @@ struct data_pin resource_data_missing_on(const struct resource *r, const struct 
         continue;
     if (p == nullptr)
         return (struct data_pin){};
-    if (d->former_node != nullptr)
-        return (struct data_pin){r, p->path, d->former_node, true};
-    return (struct data_pin){r, p->path, group_record(r->group)->owner->node.name, false};
+    return (struct data_pin){r, p->path, resource_data_node_name(r), d->former_node != nullptr};
 }
 
 struct data_pin group_data_missing_on(const struct group *g, const struct node *n)
@@ -175,6 +190,15 @@ struct data_pin group_data_pin(const struct cluster *c, const struct group *g)
     return pin;
 }
 
+struct data_pin group_awaited_data(const struct cluster *c, const struct group *g)
+{
+    for (unsigned i = 0; i < c->node_count; i++)
+        if (node_is_up(c->nodes[i]) && !c->nodes[i]->node.witness &&
+            group_data_missing_on(g, &c->nodes[i]->node).resource == nullptr)
+            return (struct data_pin){};
+    return group_data_pin(c, g);
+}
+
 bool resource_has_data_on_owner(const struct resource *r)
 {
     return resource_data_missing_on(r, &group_record(r->group)->owner->node).resource == nullptr;
@@ -193,7 +217,7 @@ const char *data_pin_text_with_remedy(const struct data_pin *pin, struct phrase 
 
     snprintf(ret->text + len, sizeof ret->text - len,
              ": put it on the group's storage, or accept its loss with MayDiffer+=%s",
-             shell_word(pin->path).text);
+             shell_path(pin->path).text);
     return ret->text;
 }
 

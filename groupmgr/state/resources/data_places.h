@@ -60,6 +60,10 @@ struct data_pin resource_data_missing_on(const struct resource *r, const struct 
 struct data_pin group_data_missing_on(const struct group *g, const struct node *n);
 /* Get the first data of `g` that any node but a witness lacks. */
 struct data_pin group_data_pin(const struct cluster *c, const struct group *g);
+/* Like group_data_pin(), but only if `g` must wait because no node with that data is up. */
+struct data_pin group_awaited_data(const struct cluster *c, const struct group *g);
+/* Get the name of the node whose own disk has the data of `r`, which must have such a place. */
+const char *resource_data_node_name(const struct resource *r);
 /* `r` must not be the resource of a set itself. */
 bool resource_has_data_on_owner(const struct resource *r);
 /* Get the clause "api has data in /var/lib/api on the own disk of n1". Returns ret->text. */

@@ -116,7 +116,7 @@ char *executor_explain_missing_storage(const struct executor *x, const struct re
     return xasprintf(
         "not started: its data is on %s (%s), which is not mounted at %s on this node. "
         "Mount it, or accept a start without that data with MayDiffer+=%s",
-        p->source, p->type, p->mount_point, shell_word(p->path).text);
+        p->source, p->type, p->mount_point, shell_path(p->path).text);
 }
 
 /* ------------------------------------------------------------------ notes */

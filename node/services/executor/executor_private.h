@@ -296,7 +296,6 @@ void local_enqueue_report(struct executor *x, struct local *l, struct report rep
 void executor_on_mounts_changed(void *executor);
 /* Queue a reconcile pass for each resource of any node that has data places or a defect. */
 void executor_queue_observed_resources(struct executor *x);
-void executor_queue_pass(struct executor *x, uint64_t resource);
 /* Report the new data places of `r`, and this node's fitness for it. `r` is NULL if `id` is gone.
  */
 void executor_reconcile_data(struct executor *x, uint64_t id, const struct resource *r);

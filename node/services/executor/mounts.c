@@ -112,16 +112,10 @@ static enum storage classify(const struct mount_table *t, const struct mount_ent
 
 struct mount mounts_find(const struct mounts *m, const char *path)
 {
-    const struct mount_entry *deepest = nullptr;
+    const struct mount_entry *e = mount_table_containing(&m->table, path);
 
-    for (auto e = m->table.entries; e < m->table.entries + m->table.count; e++)
-        if (path_is_within(path, e->point) &&
-            (deepest == nullptr || strlen(e->point) > strlen(deepest->point)))
-            deepest = e;
-    if (deepest == nullptr)
+    if (e == nullptr)
         return (struct mount){"/", "none", "none", STORAGE_OWN_DISK, 0};
-    const struct mount_entry *top = mount_table_at(&m->table, deepest->point);
-
-    return (struct mount){top->point, top->type, top->source, classify(&m->table, top),
-                          m->seen_indexes[top - m->table.entries]};
+    return (struct mount){e->point, e->type, e->source, classify(&m->table, e),
+                          m->seen_indexes[e - m->table.entries]};
 }

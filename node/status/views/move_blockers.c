@@ -9,6 +9,7 @@
 #include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/placement/move_check.h"
 #include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/status/views/locks.h"
@@ -36,6 +37,24 @@ static const struct resource *find_resource_pinned_to_owner(const struct group *
     return NULL;
 }
 
+static const char *format_acceptance_of_loss(const struct data_pin *pin, struct arena *a)
+{
+    return arena_printf(a, "`holdfast resource set %s MayDiffer+=%s`",
+                        shell_operand(pin->resource->name).text, shell_path(pin->path).text);
+}
+
+const char *explain_wait_for_data(const struct cluster *c, const struct group *g, struct arena *a)
+{
+    const struct data_pin pin = group_awaited_data(c, g);
+
+    if (pin.resource == nullptr)
+        return nullptr;
+    return arena_printf(
+        a, "%s waits for %s%s, whose own disk has %s; to start without that data, run %s", g->name,
+        pin.is_lost ? "the former node " : "", pin.node, pin.path,
+        format_acceptance_of_loss(&pin, a));
+}
+
 /* Why one node cannot take a group. */
 struct blocker {
     enum placement_rule rule;
@@ -52,6 +71,8 @@ static const char *find_remedy(const struct group *g, const char *node, enum pla
         return arena_printf(a, "`holdfast node resume %s`", shell_operand(node).text);
     case PLACEMENT_DOWN:
         return arena_printf(a, "start holdfastd on %s", node);
+    case PLACEMENT_STORAGE_MISSING:
+        return arena_printf(a, "mount on %s what `holdfast resource show` lists as data", node);
     case PLACEMENT_UNFIT:
         return arena_printf(a, "fix what `holdfast cluster validate` finds on %s, and drain again",
                             node);
@@ -71,6 +92,7 @@ static struct blocker explain_node_exclusion(const struct cluster *c, const stru
     const char *node = cluster_node_name(c, excluded->node);
     const struct resource *r = find_resource_barred_from_node(g, excluded->node);
     struct blocker b = {.rule = excluded->rule, .remedy = find_remedy(g, node, excluded->rule, a)};
+    const struct data_pin pin = group_data_missing_on(g, cluster_node(c, excluded->node));
     struct phrase phrase;
 
     if (b.rule == PLACEMENT_WITNESS) {
@@ -82,6 +104,11 @@ static struct blocker explain_node_exclusion(const struct cluster *c, const stru
         b.remedy =
             arena_printf(a, "`holdfast resource owners %s add %s`", shell_operand(r->name).text,
                          r->name[0] == '-' ? shell_word(node).text : shell_operand(node).text);
+    } else if (pin.resource != nullptr) {
+        b.rule = PLACEMENT_DATA_ELSEWHERE;
+        b.text = arena_printf(a, "lacks the data in %s of %s", pin.path, pin.node);
+        b.remedy = arena_printf(a, "put %s on the group's storage, or accept its loss with %s",
+                                pin.path, format_acceptance_of_loss(&pin, a));
     } else if (b.rule == PLACEMENT_REQUIRES) {
         b.text = arena_printf(
             a, "does not meet %s",
@@ -135,6 +162,10 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
     for (unsigned i = 0; i < count; i++)
         if (others[i].rule == PLACEMENT_CHOSEN)
             return NULL;
+    const struct data_pin pin = group_data_pin(c, g);
+
+    if (pin.resource != nullptr)
+        return arena_strdup(a, data_pin_text_with_remedy(&pin, &(struct phrase){}));
     const char *text = count == 0 ? "there is no other node" : "";
     for (unsigned i = 0; i < count && i < NODES_SHOWN_MAX; i++)
         text = arena_printf(a, "%s%s%s %s", text, i == 0 ? "" : "; ",
@@ -180,7 +211,7 @@ const char *explain_why_group_not_drained(const struct cluster *c, const struct 
     if (group_why_no_target_fits(g) != NULL)
         return arena_printf(a, "the group keeps running, because no target fits: %s",
                             group_why_no_target_fits(g));
-    if (g->drain_failed)
+    if (g->drain_failed && group_data_pin(c, g).resource == nullptr)
         return g->why.cause == CAUSE_STAYED_ONLINE
                    ? "the group could not be stopped, and is still running"
                    : describe_failed_move(c, g, a);

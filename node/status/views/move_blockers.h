@@ -10,6 +10,10 @@
  * is down". NULL: some node can. */
 const char *move_blocker_reason(const struct cluster *c, const struct group *g, struct arena *a);
 
+/* Explain that `g` cannot start until the node with its data is back, and name the way out; NULL:
+ * that is not the case. */
+const char *explain_wait_for_data(const struct cluster *c, const struct group *g, struct arena *a);
+
 /* Write the field `blockers`: why each other node that cannot take `g` cannot. */
 void view_move_blockers(const struct cluster *c, const struct group *g, struct sink *s);
 

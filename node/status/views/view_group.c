@@ -226,6 +226,7 @@ static void view_whole(const struct view *v, const struct group *g, struct sink 
     sink_kv_bool(s, "awaits_owner", group_awaits_owner(v->cluster, g));
     sink_kv_bool(s, "awaits_fencing", group_awaits_fencing(g));
     sink_kv_str(s, "fencing_reason", explain_disk_fencing_wait(v->cluster, g, &a));
+    sink_kv_str(s, "awaited_data", explain_wait_for_data(v->cluster, g, &a));
     arena_release(&a);
     view_unmet_requirements(v, g, s);
     view_tracked_check(v, g, s);

@@ -8,6 +8,7 @@
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/held_guest.h"
 #include "groupmgr/state/resources/locks.h"
@@ -119,6 +120,20 @@ static void view_job(const struct resource *r, struct sink *s)
     sink_kv_str(s, "failure", failure[0] != '\0' ? failure : NULL);
 }
 
+static void view_data_places(const struct resource *r, struct sink *s)
+{
+    sink_kv_array_begin(s, "data_places");
+    for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;) {
+        sink_map(s, 5);
+        sink_kv_str(s, "path", p->path);
+        sink_kv_str(s, "node", p->kind == DATA_ON_OWN_DISK ? resource_data_node_name(r) : nullptr);
+        sink_kv_str(s, "mount_point", p->mount_point);
+        sink_kv_str(s, "type", p->type);
+        sink_kv_str(s, "source", p->source);
+    }
+    sink_end(s);
+}
+
 static void view_policy(const struct view *v, const struct resource *r, struct sink *s)
 {
     const struct node *owner = cluster_node(v->cluster, r->group->owner);
@@ -136,6 +151,7 @@ static void view_policy(const struct view *v, const struct resource *r, struct s
     sink_kv_str(s, "unused",
                 resource_is_unused(r) ? view_unused_text(r, owner, &(struct phrase){0}) : NULL);
     view_node_names(v, "refused", r->refused, r->refused_count, s);
+    view_data_places(r, s);
     sink_kv_bool(s, "maintenance", find_instance_in_worst_state(r)->maintenance);
     if (find_instance_in_worst_state(r)->down_in_maintenance)
         sink_kv_bool(s, "down_in_maintenance", true);

@@ -165,6 +165,7 @@ void attention_collect_warnings(const struct attention_facts *facts, struct atte
     attention_check_networks(&f);
     attention_check_groups(&f);
     attention_check_disks(&f);
+    attention_check_data(&f);
     attention_check_unmanaged_services(&f);
     attention_check_boot_stops(&f);
     attention_check_failover_targets(&f);

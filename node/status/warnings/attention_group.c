@@ -8,6 +8,7 @@
 #include "node/status/views/badge.h"
 #include "node/status/views/disk_verdict.h"
 #include "node/status/views/group_dependencies.h"
+#include "node/status/views/move_blockers.h"
 #include "node/status/views/parts.h"
 #include "node/status/warnings/attention_private.h"
 
@@ -237,6 +238,12 @@ static void describe_offline_groups(const struct finder *f, const struct fold *f
 
     describe_awaited_primary(f, fold, item);
 
+    const char *data = explain_wait_for_data(v.cluster, g, f->a);
+    if (data != NULL) {
+        item->text = arena_printf(f->a, "%s: %s", item->text, data);
+        item->detail = prefix_text_with_group_names(f, fold, data);
+        return;
+    }
     const struct node *paused = find_paused_candidate_node(f, g);
     if (paused != NULL)
         item->advice = arena_printf(f->a, "%s is paused, so `holdfast node resume %s` may help; %s",

@@ -60,6 +60,7 @@ void attention_check_evidence(const struct finder *f);
 void attention_check_boot_stops(const struct finder *f);
 void attention_check_guests(const struct finder *f);
 void attention_check_disks(const struct finder *f);
+void attention_check_data(const struct finder *f);
 void attention_check_unmanaged_services(const struct finder *f);
 
 /* ----------------------------------------------------------------- groups */

@@ -1,0 +1,74 @@
+/* Warns of data on a node's own disk, which keeps its group on that node. */
+#include "base/format/shell_quote.h"
+#include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/data_places.h"
+#include "node/status/warnings/attention_private.h"
+
+/* Return whether the data of `r` keeps its group from a node that could otherwise run it. Lost
+ * data does not count: the group is offline then, and its warning names the data. */
+static bool data_keeps_group_on_owner(const struct cluster *c, const struct resource *r)
+{
+    if (resource_record(r)->data == nullptr)
+        return false;
+    for (const struct node *n = nullptr; (n = cluster_next_node(c, n)) != nullptr;) {
+        const struct data_pin pin = resource_data_missing_on(r, n);
+
+        if (pin.resource != nullptr && !pin.is_lost && !n->witness &&
+            group_is_allowed_on(r->group, n))
+            return true;
+    }
+    return false;
+}
+
+static void add_data_of(const struct finder *f, struct attention_item *item,
+                        const struct resource *r)
+{
+    const struct node *owner = cluster_node(f->facts->cluster, r->group->owner);
+    const char *command =
+        arena_printf(f->a, "holdfast resource set %s", shell_operand(r->name).text);
+    const char *paths = nullptr, *accept_all = command;
+
+    for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;) {
+        if (p->kind != DATA_ON_OWN_DISK)
+            continue;
+        struct attention_defect *d = attention_add_defect(
+            f, &item->defects, r, owner, arena_printf(f->a, "it has data in %s", p->path));
+
+        d->path = arena_strdup(f->a, p->path);
+        d->setting_word = arena_printf(f->a, "MayDiffer+=%s", shell_path(p->path).text);
+        d->accept = arena_printf(f->a, "%s %s", command, d->setting_word);
+        d->is_in_text = item->text == nullptr;
+        paths = paths == nullptr ? d->path : arena_printf(f->a, "%s, %s", paths, d->path);
+        accept_all = arena_printf(f->a, "%s %s", accept_all, d->setting_word);
+    }
+    if (item->text != nullptr)
+        return;
+    item->text = arena_printf(f->a, "group %s stays on %s, whose own disk has the data of %s: %s",
+                              r->group->name, owner->name, r->name, paths);
+    item->advice = arena_printf(
+        f->a, "put that data on the group's storage, or accept its loss with `%s`", accept_all);
+}
+
+/* The first resources get a warning each, and the rest share one. */
+void attention_check_data(const struct finder *f)
+{
+    const struct cluster *c = f->facts->cluster;
+    struct attention_item *item = nullptr;
+    unsigned count = 0;
+
+    for (const struct group *g = nullptr; (g = cluster_next_group(c, g)) != nullptr;) {
+        for (unsigned i = 0; i < g->resource_count; i++) {
+            const struct resource *r = g->resources[i];
+
+            if (!data_keeps_group_on_owner(c, r))
+                continue;
+            if (count < ATTENTION_OWN_MAX)
+                item = attention_add_for_object(f, ATTENTION_DATA_STAYS_BEHIND, r->id, r->name);
+            else if (count == ATTENTION_OWN_MAX)
+                item = attention_add(f, ATTENTION_DATA_STAYS_BEHIND, "others");
+            if (count++ >= ATTENTION_OWN_MAX)
+                attention_names_add(&item->names, r->name);
+            add_data_of(f, item, r);
+        }
+    }
+}
