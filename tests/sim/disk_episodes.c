@@ -17,7 +17,7 @@ static void create_group(struct schedule *to, uint64_t at_ms, unsigned d)
     CALL("group-online name=d%u flags=1", d);
 }
 
-static void call_for_nfs(struct schedule *to, uint64_t at_ms, const char *call)
+static void call_for_service(struct schedule *to, uint64_t at_ms, const char *call)
 {
     schedule_add(to, at_ms, "call c%u %s", 1 + SHARED_DISKS, call);
 }
@@ -52,7 +52,7 @@ static uint64_t episode(struct schedule *to, struct rng *r, uint64_t at_ms, unsi
     if (rng_chance(r, 650)) {
         schedule_add(to, at_ms, "pause-start %u %u", d, step);
         CALL("group-move name=d%u flags=1", d);
-        call_for_nfs(to, at_ms, "group-move name=nfs flags=1");
+        call_for_service(to, at_ms, "group-move name=nfs flags=1");
         at_ms += to->profile.slow_ms_max / 2;
     } else {
         schedule_add(to, at_ms, "%s owner:d%u", to->profile.watchdog_s > 0 ? "freeze" : "pause", d);
@@ -62,9 +62,9 @@ static uint64_t episode(struct schedule *to, struct rng *r, uint64_t at_ms, unsi
     at_ms += to->profile.lease_ms + rng_range(r, 1000, 2500);
     for (d = 0; d < SHARED_DISKS; d++)
         meddle(to, r, at_ms, d);
-    call_for_nfs(to, at_ms,
-                 rng_chance(r, 500) ? "group-offline name=nfs flags=1"
-                                    : "group-move name=nfs flags=1");
+    call_for_service(to, at_ms,
+                     rng_chance(r, 500) ? "group-offline name=nfs flags=1"
+                                        : "group-move name=nfs flags=1");
     at_ms += rng_range(r, 500, 3000);
     /* The successor has stopped the disk, and has not restarted it yet. */
     for (d = 0; step == 1 && d < SHARED_DISKS; d++)
@@ -75,7 +75,12 @@ static uint64_t episode(struct schedule *to, struct rng *r, uint64_t at_ms, unsi
         CALL("node-resume name=n%u", 1 + d); /* Ends its quarantine. */
         CALL("group-online name=d%u flags=1", d);
     }
-    call_for_nfs(to, at_ms, "group-online name=nfs flags=1");
+    call_for_service(to, at_ms, "group-online name=nfs flags=1");
+    call_for_service(to, at_ms, "group-create name=local FailoverThreshold:100 ResiliencyPeriod:0");
+    call_for_service(to, at_ms,
+                     "resource-create name=local.s other=local type=Generic_Application "
+                     "CommandLine:/local/serve PendingTimeout:2000");
+    call_for_service(to, at_ms, "group-online name=local flags=1");
     return at_ms;
 }
 
@@ -86,12 +91,12 @@ void disk_episodes_plan(struct schedule *to, uint64_t at_ms)
     rng_seed(&r, to->seed, 181);
     for (unsigned d = 0; d < SHARED_DISKS; d++)
         create_group(to, at_ms, d);
-    call_for_nfs(to, at_ms,
-                 "group-create name=nfs owners=n1,n2 FailoverThreshold:100 ResiliencyPeriod:0");
-    call_for_nfs(to, at_ms,
-                 "resource-create name=nfs.s other=nfs type=Generic_Application "
-                 "CommandLine:/nfs/serve PendingTimeout:2000");
-    call_for_nfs(to, at_ms, "group-online name=nfs flags=1");
+    call_for_service(to, at_ms,
+                     "group-create name=nfs owners=n1,n2 FailoverThreshold:100 ResiliencyPeriod:0");
+    call_for_service(to, at_ms,
+                     "resource-create name=nfs.s other=nfs type=Generic_Application "
+                     "CommandLine:/nfs/serve PendingTimeout:2000");
+    call_for_service(to, at_ms, "group-online name=nfs flags=1");
     while ((at_ms += rng_range(&r, 1000, 2500)) < DURATION_MS)
         at_ms = episode(to, &r, at_ms, (unsigned)rng_below(&r, SHARED_DISKS));
 }

@@ -20,6 +20,7 @@
  * - instruction, memory: instructions arrive, and no VM silently loses its memory.
  * - wanted, owner, stays, leaving: resources start only when and where allowed; refused stops
  *   and node shutdowns are genuine.
+ * - data: no service starts on a machine that lacks its data.
  * - released: while the services are released, nothing starts and no lost node is fenced.
  * - check, alive: `cluster_check()` holds, and no daemon gives up unless its disk fails.
  * - awake: waking every rule after a command changes nothing.

@@ -15,6 +15,7 @@
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/resources/sets.h"
 #include "tests/sim/excuse.h"
+#include "tests/sim/local_data.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/runs.h"
 
@@ -125,6 +126,7 @@ static void note_omitted_start(const struct cluster *c, const struct group *g, e
 
 void oracle_follow_wanted(const struct cluster *c, const struct command *cmd, bool is_accepted)
 {
+    local_data_follow(c);
     for (unsigned i = 0; i < cluster_change_count(c); i++) {
         const struct event *e = cluster_change(c, i);
 
@@ -259,7 +261,7 @@ static bool is_excluded(const struct cluster *c, const struct group *g, const st
            lacks_provider(g, GROUP_DEPENDENCY_SAME_NODE, n) ||
            group_unmet_requirement(g, n) != NULL || tracked_check_bars_node(g, n) ||
            group_awaited_primary(g, &standby) != NULL || has_conflict(c, g, n) ||
-           lacks_capacity(c, g, n);
+           lacks_capacity(c, g, n) || local_data_is_elsewhere(g, n);
 }
 
 /* A group that runs in part starts the rest on its owner only. */

@@ -3,11 +3,13 @@
 
 #include <stddef.h>
 
+#include "tests/sim/local_data.h"
+
 struct recorder *recorder_open(uv_loop_t *loop, struct executor *executor, const char *program,
                                const char *data_dir)
 {
     (void)loop;
-    (void)executor;
+    local_data_observe(executor);
     (void)program;
     (void)data_dir;
     return NULL;

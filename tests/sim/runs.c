@@ -7,6 +7,7 @@
 #include "groupmgr/state/snapshot/state_paths.h"
 #include "tests/sim/excuse.h"
 #include "tests/sim/file_server.h"
+#include "tests/sim/local_data.h"
 #include "tests/sim/sets.h"
 
 static struct run *newest;
@@ -37,6 +38,7 @@ struct run *run_begin(const struct handler_context *context, uint64_t operation)
         snprintf(r->claim, sizeof r->claim, "%s", domain);
     newest = r;
     oracle_judge_copies(r);
+    local_data_judge_start(r);
     return r;
 }
 

@@ -38,6 +38,7 @@ struct run {
     bool has_lost_memory; /* It has booted although it was to resume. */
     uint32_t instruction; /* Of its last stop. */
     uint64_t lost_index;  /* Index at which its node was declared down while it ran; else 0. */
+    bool has_left_data;   /* See local_data.h. */
     bool needs_guard;     /* See file_server.h. */
     enum run_end end;
     /* The model of StatePath: what the run leaves for the next one. */

@@ -2,6 +2,7 @@
 #include "node/checks/standby.h"
 
 #include "node/calls/validate/standing.h"
+#include "node/checks/standby_check.h"
 #include "tests/sim/sim.h"
 
 struct standby *standby_open(const struct standby_config *config)
@@ -86,4 +87,10 @@ void standby_write_check_input(const struct cluster *c, const struct resource *r
     (void)c;
     (void)r;
     sink_nil(s);
+}
+
+/* Only the drill's client asks this, and no history has one. */
+bool resource_may_create_prerequisites(const struct resource *)
+{
+    return true;
 }
