@@ -3,7 +3,7 @@
 #include "tests/unit/groupmgr/tree.h"
 #include "tests/unit/groupmgr/world.h"
 
-static const struct life_facts here = {2000, 11, 12, 13, false};
+static const struct life_facts here = {2000, 11, 12, 13, 0, false};
 
 static uint32_t up(struct world *w, const char *name, struct life_facts life)
 {
@@ -65,7 +65,7 @@ Test(life, nobody_is_declared_down_before_its_own_lease_can_have_run_out)
     struct world w;
 
     world_setup_online(&w, "A B; db prefers A: app");
-    check_code(say(&w, "A", (struct life_facts){10000, 1, 2, 3, false}), 0);
+    check_code(say(&w, "A", (struct life_facts){10000, 1, 2, 3, 0, false}), 0);
     check_code(down(&w, "A", 2021), ERROR_INVALID_STATE); /* What a leader with 2 s would wait. */
     check_code(down(&w, "A", 10100), ERROR_INVALID_STATE);
     check_text(world_owner(&w, "db"), "A");
@@ -79,8 +79,8 @@ Test(life, length_is_that_of_the_present_life)
     struct world w;
 
     world_setup(&w, "A B");
-    check_code(say(&w, "A", (struct life_facts){10000, 1, 2, 3, false}), 0);
-    check_code(up(&w, "A", (struct life_facts){1000, 1, 2, 3, false}), 0);
+    check_code(say(&w, "A", (struct life_facts){10000, 1, 2, 3, 0, false}), 0);
+    check_code(up(&w, "A", (struct life_facts){1000, 1, 2, 3, 0, false}), 0);
     check_code(down(&w, "A", 1011), 0);
     world_teardown(&w);
 }
@@ -93,7 +93,7 @@ Test(life, begun_without_saying_so_it_says_it_once)
     check_code(say(&w, "A", (struct life_facts){.boot = 1}), ERROR_INVALID_PARAMETER);
     check_code(say(&w, "A", here), 0);
     cr_assert_eq(world_node(&w, "A")->life.lease_ms, 2000);
-    check_code(say(&w, "A", (struct life_facts){1, 1, 1, 1, false}), ERROR_INVALID_STATE);
+    check_code(say(&w, "A", (struct life_facts){1, 1, 1, 1, 0, false}), ERROR_INVALID_STATE);
     cr_assert_eq(world_node(&w, "A")->life.lease_ms, 2000);
     check_code(down(&w, "A", 2000), ERROR_INVALID_STATE);
     check_code(down(&w, "A", 2021), 0);
@@ -173,15 +173,17 @@ Test(life, ends_by_the_word_of_the_next_one_only_where_that_is_certain)
         bool certain;
         const char *why;
     } cases[] = {
-        {{2000, 11, 12, 13, false}, true, "the same directory of the same kernel"},
-        {{2000, 0, 12, 13, false}, true, "the same, whatever is known of the hardware"},
-        {{2000, 11, 99, 13, false}, true, "the same hardware, started again"},
-        {{2000, 11, 99, 99, false}, true, "the same, and a file system that renumbers its files"},
-        {{2000, 11, 12, 99, false},
+        {{2000, 11, 12, 13, 0, false}, true, "the same directory of the same kernel"},
+        {{2000, 0, 12, 13, 0, false}, true, "the same, whatever is known of the hardware"},
+        {{2000, 11, 99, 13, 0, false}, true, "the same hardware, started again"},
+        {{2000, 11, 99, 99, 0, false},
+         true,
+         "the same, and a file system that renumbers its files"},
+        {{2000, 11, 12, 99, 0, false},
          false,
          "another container of that host, or a copy of the directory"},
-        {{2000, 99, 99, 13, false}, false, "another machine"},
-        {{2000, 0, 99, 13, false}, false, "one that cannot be told from others"},
+        {{2000, 99, 99, 13, 0, false}, false, "another machine"},
+        {{2000, 0, 99, 13, 0, false}, false, "one that cannot be told from others"},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -205,8 +207,8 @@ Test(life, unknown_hardware_equals_no_other)
     struct world w;
 
     world_setup(&w, "A B");
-    check_code(say(&w, "A", (struct life_facts){2000, 0, 12, 13, false}), 0);
-    check_code(up(&w, "A", (struct life_facts){2000, 0, 99, 13, false}), ERROR_INVALID_STATE);
+    check_code(say(&w, "A", (struct life_facts){2000, 0, 12, 13, 0, false}), 0);
+    check_code(up(&w, "A", (struct life_facts){2000, 0, 99, 13, 0, false}), ERROR_INVALID_STATE);
     world_teardown(&w);
 }
 
@@ -219,8 +221,8 @@ Test(life, required_fencing_is_not_confirmed_by_another_machine)
     check_code(say(&w, "A", here), 0);
     check_code(down(&w, "A", 2021), 0);
     check_text(world_owner(&w, "db"), "A");
-    check_code(up(&w, "A", (struct life_facts){2000, 99, 99, 99, false}), ERROR_INVALID_STATE);
-    check_code(up(&w, "A", (struct life_facts){2000, 11, 99, 13, false}),
+    check_code(up(&w, "A", (struct life_facts){2000, 99, 99, 99, 0, false}), ERROR_INVALID_STATE);
+    check_code(up(&w, "A", (struct life_facts){2000, 11, 99, 13, 0, false}),
                0); /* It was started again. */
     world_teardown(&w);
 }
