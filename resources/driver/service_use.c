@@ -17,6 +17,9 @@
 #include "base/text.h"
 #include "resources/driver/claim.h"
 
+#define USES_MOUNT "it uses the shared file system "
+#define NAMED_BY ", which "
+
 constexpr unsigned FILES_MAX = 8;
 constexpr unsigned FILE_BYTES_MAX = 32 << 10;
 constexpr unsigned DESCRIPTORS_MAX = 256;
@@ -80,14 +83,22 @@ static const struct mount_entry *add_path(struct service_use *u, const char *pat
         service_use_add_reason(u, arena_printf(u->arena, "its start has mounted %s", m->source));
     if (!is_shared(m) || u->flags != 0)
         return m;
-    const char *why =
-        arena_printf(u->arena, "it uses the shared file system %s%s", m->point, u->source);
+    const char *why = arena_printf(u->arena, USES_MOUNT "%s%s", m->point, u->source);
 
     if (claim_is_locked(arena_printf(u->arena, CLAIM_MOUNT, m->point)))
         service_use_add_reason(u, why);
     else
         service_use_add_server(u, why);
     return m;
+}
+
+const char *service_use_mount_of_reason(const char *why, struct arena *a)
+{
+    if (why == nullptr || !text_starts_with(why, USES_MOUNT))
+        return nullptr;
+    const char *point = why + strlen(USES_MOUNT), *end = strstr(point, NAMED_BY);
+
+    return end != nullptr ? arena_strndup(a, point, (size_t)(end - point)) : point;
 }
 
 static bool read_link(int at, const char *name, char ret[PATH_MAX])
@@ -116,7 +127,7 @@ static void add_file_contents(struct service_use *u, const char *link, const cha
         return;
     const char *outer = u->source;
 
-    u->source = arena_printf(u->arena, ", which %s names", path);
+    u->source = arena_printf(u->arena, NAMED_BY "%s names", path);
     for (char *rest = into.iov_base, *line; (line = strsep(&rest, "\n")) != nullptr;) {
         char *comment = strstr(line, " # ");
 

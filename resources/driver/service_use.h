@@ -43,6 +43,9 @@ void service_use_add_process(struct service_use *u, pid_t pid);
 /* Add a command line that starts the service, and that may run the client of a container engine. */
 void service_use_add_command(struct service_use *u, const char *command);
 
+/* Get the mount point of the shared file system that `why`, which may be null, is about; null: it
+ * is another reason. */
+const char *service_use_mount_of_reason(const char *why, struct arena *a);
 /* Get the program with which a command line runs a container, as in `docker run`; null: none. */
 const char *command_container_client(const char *command, struct arena *a);
 /* Return whether the client of a container engine has exited while its container may still run.

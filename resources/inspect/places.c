@@ -170,9 +170,9 @@ bool place_is_never_data(const char *path)
 bool place_is_expendable(const char *path)
 {
     /* Time servers, resolvers and others keep what they have measured, fetched or compiled. */
-    static const char *const names[] = {"*drift",     "*drift[.-]*", "*.nts",      "*[._-]seed",
-                                        "prng_*",     ".rnd",        "root.key*",  "*cache.db",
-                                        "*[_-]cache", "netdb.state", "xfrd.state", "*-shm"};
+    static const char *const names[] = {
+        "*drift",    "*drift[.-]*", "*.nts",       "*[._-]seed", "prng_*", ".rnd",  "root.key*",
+        "*cache.db", "*[_-]cache",  "netdb.state", "xfrd.state", "nsd.db", "vgc.*", "*-shm"};
     static const char *const directories[] = {"*/.config/*", "*/_.vsm_*"};
 
     return place_is_disposable(path) || place_is_process_marker(path) || place_is_library(path) ||

@@ -2,20 +2,20 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <uthash.h>
 
 #include "base/clock.h"
-#include "base/log/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "groupmgr/groupmgr.h"
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/nodes/networks.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/sets.h"
 #include "net/message.h"
 #include "node/checks/files/recorder_link.h"
 #include "node/checks/standby_check.h"
 #include "node/services/executor/executor.h"
+#include "resources/driver/service_use.h"
 #include "resources/inspect/recorder/protocol.h"
 #include "resources/schema/types.h"
 
@@ -183,8 +183,14 @@ static struct recorded *add(struct recorder *recorder, const struct resource *r,
                            .kind = kind,
                            .gap = GAP_STARTED_EARLIER,
                            .mount_point = xstrdup(mount_point)};
+    for (size_t len = mount_point != NULL ? strlen(mount_point) : 0;
+         len > 1 && mount_point[len - 1] == '/';)
+        e->mount_point[--len] = '\0';
     if (kind == SERVICE_PROCESS)
         copy_environment_files(r, &e->defines);
+    for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;)
+        if (p->kind == DATA_ON_OWN_DISK)
+            bytes_append(&e->places, p->path, strlen(p->path) + 1);
     copy_paths(&resource_definition(r)->may_differ, &e->accepted);
     copy_paths(&resource_definition(r)->may_be_missing, &e->accepted);
     if (kind != SERVICE_UNOBSERVED) {
@@ -218,6 +224,18 @@ static void on_start(const struct resource *r, void *data)
     send_state(recorder, e);
 }
 
+/* Writes to a file server cause no events, but the service's driver has seen which one it names. */
+static void note_named_server(struct recorder *recorder, struct recorded *e, const char *guard_why)
+{
+    [[gnu::cleanup(arena_release)]] struct arena a = {};
+    const char *point = e->has_noted_server ? nullptr : service_use_mount_of_reason(guard_why, &a);
+
+    if (point == nullptr)
+        return;
+    e->has_noted_server = true;
+    executor_note_data(recorder->executor, e->id, point);
+}
+
 static void on_report(const struct resource *r, const struct monitor_resource *m, void *data)
 {
     struct recorder *recorder = data;
@@ -237,6 +255,8 @@ static void on_report(const struct resource *r, const struct monitor_resource *m
     bool has_news = m->guardian != e->guardian && m->guardian != 0;
 
     e->is_online = is_online;
+    if (is_online && r != nullptr && e->kind != SERVICE_UNOBSERVED)
+        note_named_server(recorder, e, m->disk.why);
     if (has_news)
         e->guardian = m->guardian;
     if (is_online && e->online_ms == 0) {
@@ -318,10 +338,14 @@ static void on_connected(void *data)
         send_state(recorder, e);
 }
 
-static void on_found(uint64_t id, const char *path, bool has_data, void *)
+static void on_found(uint64_t id, const char *path, bool has_data, void *data)
 {
-    log_info("recorder", "resource %llu %s data in %s", (unsigned long long)id,
-             has_data ? "has" : "has no more", path);
+    const struct recorder *recorder = data;
+
+    if (has_data)
+        executor_note_data(recorder->executor, id, path);
+    else
+        executor_forget_data(recorder->executor, id, path);
 }
 
 static void on_ended(uint64_t id, void *data)
@@ -331,23 +355,20 @@ static void on_ended(uint64_t id, void *data)
     executor_hold_outcome(recorder->executor, id, false);
 }
 
-static struct value list_cluster_mounts(struct arena *a, void *data)
+static bool is_cluster_mount(const struct mount_entry *m, void *data)
 {
     const struct recorder *recorder = data;
-    struct value *points = arena_alloc(a, (HASH_COUNT(recorder->resources) + 1) * sizeof *points);
-    uint32_t count = 0;
 
     for (const struct recorded *e = recorder->resources; e != NULL; e = e->hh.next) {
-        size_t len = e->mount_point != NULL ? strlen(e->mount_point) : 0;
+        bool may_mount = e->kind == SERVICE_SCRIPT || e->kind == SERVICE_UNIT;
 
-        while (len > 0 && e->mount_point[len - 1] == '/')
-            len--;
-        if (len > 0)
-            points[count++] = (struct value){.type = VALUE_STR,
-                                             .len = (uint32_t)len,
-                                             .str = arena_strndup(a, e->mount_point, len)};
+        if (e->mount_point != NULL
+                ? path_is_within(m->point, e->mount_point)
+                : may_mount && text_starts_with(m->source, "/dev/") &&
+                      executor_group_has_mounted(recorder->executor, e->id, m->point))
+            return true;
     }
-    return (struct value){.type = VALUE_ARRAY, .len = count, .items = points};
+    return false;
 }
 
 struct recorder *recorder_open(uv_loop_t *loop, struct executor *executor, const char *program,
@@ -367,7 +388,7 @@ struct recorder *recorder_open(uv_loop_t *loop, struct executor *executor, const
         .stored = on_stored,
         .found = on_found,
         .ended = on_ended,
-        .list_cluster_mounts = list_cluster_mounts,
+        .is_cluster_mount = is_cluster_mount,
         .data = recorder,
     });
     executor_set_observer(executor,

@@ -178,13 +178,16 @@ static bool mark_mounts(struct recorder_link *l, bool with_opens)
 {
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct record_sources *sources = &l->session->sources;
-    struct value skipped = l->config.list_cluster_mounts(&a, l->config.data), points;
+    struct value points;
     struct mount_table mounts;
     struct message m;
 
     if (!mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &a, &mounts))
         return false;
-    mounts_mark_cluster_storage(&mounts, &skipped, &a);
+    for (struct mount_entry *e = mounts.entries; e < mounts.entries + mounts.count; e++)
+        if (l->config.is_cluster_mount(e, l->config.data))
+            e->role = MOUNT_HELD;
+    mounts_mark_cluster_storage(&mounts, nullptr, &a);
     if (!record_sources_turn_on(sources, SOURCE_WRITES, &mounts, &a, &points) ||
         (with_opens && !record_sources_turn_on(sources, SOURCE_OPENS, &mounts, &a, &points)))
         return false;
@@ -193,8 +196,11 @@ static bool mark_mounts(struct recorder_link *l, bool with_opens)
     l->session->is_marked = true;
     sink_str(s, "mounts");
     sink_value(s, &points);
-    sink_str(s, "skipped");
-    sink_value(s, &skipped);
+    sink_kv_array_begin(s, "skipped");
+    for (size_t i = 0; i < mounts.count; i++)
+        if (mounts.entries[i].role == MOUNT_HELD)
+            sink_str(s, mounts.entries[i].point);
+    sink_end(s);
     recorder_link_send(l, &m);
     return true;
 }

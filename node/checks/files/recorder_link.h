@@ -8,6 +8,7 @@
 #include "net/message.h"
 #include "resources/inspect/recorder/protocol.h"
 
+struct mount_entry;
 struct recorder_link;
 
 struct recorder_link_config {
@@ -22,8 +23,8 @@ struct recorder_link_config {
     void (*found)(uint64_t id, const char *path, bool has_data, void *data);
     /* See recorder_link_await_end(). It must not call the link. */
     void (*ended)(uint64_t id, void *data);
-    /* Get the mount points that are never watched, as an array in the arena. */
-    struct value (*list_cluster_mounts)(struct arena *a, void *data);
+    /* Return whether the mount moves with a group, and so is never watched. */
+    bool (*is_cluster_mount)(const struct mount_entry *m, void *data);
     void *data;
 };
 

@@ -202,6 +202,17 @@ static void note_path(struct executor *x, const struct resource *r, const char *
     add_note(x, r, &place);
 }
 
+bool executor_group_has_mounted(struct executor *x, uint64_t resource, const char *point)
+{
+    const struct resource *r = cluster_resource(executor_state(x), resource);
+
+    if (strcmp(mounts_find(x->mounts, point).point, point) != 0)
+        mounts_refresh(x->mounts);
+    const struct mount m = mounts_find(x->mounts, point);
+
+    return r != nullptr && m.seen_index != 0 && is_made_by_group(x, r->group, &m);
+}
+
 void executor_note_data(struct executor *x, uint64_t resource, const char *directory)
 {
     const struct resource *r = cluster_resource(executor_state(x), resource);

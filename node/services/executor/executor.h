@@ -34,7 +34,8 @@ struct executor_observer {
     /* The order to start `r` is about to be sent. */
     void (*starting)(const struct resource *r, void *data);
     /* The monitor has this state of a resource; it may be repeated. Only `id`, `operation`,
-     * `state`, `text` and `guardian` count. `r` is NULL if the replica lacks the resource. */
+     * `state`, `text`, `guardian` and `disk.why` count. `r` is NULL if the replica lacks the
+     * resource. */
     void (*reported)(const struct resource *r, const struct monitor_resource *m, void *data);
     /* All resources have stopped with their monitor. */
     void (*all_gone)(void *data);
@@ -57,6 +58,8 @@ void executor_finish_start_check(struct executor *x, const struct resource *r,
  * learns of it at once, and no later than of the next stop or failure (data_places.h). Notes that
  * change nothing are dropped, so they may be repeated. */
 void executor_note_data(struct executor *x, uint64_t resource, const char *directory);
+/* Return whether the mount at `point` has appeared during a start in the group of `resource`. */
+bool executor_group_has_mounted(struct executor *x, uint64_t resource, const char *point);
 /* Note that `path` on this node's own disk has no data of `resource` any more. */
 void executor_forget_data(struct executor *x, uint64_t resource, const char *path);
 /* Say whether this node's checks have confirmed that `resource` could not start here. The cluster

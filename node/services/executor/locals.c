@@ -131,7 +131,8 @@ void local_notify_observer(const struct executor *x, const struct local *l)
                                        .operation = l->operation,
                                        .state = l->state,
                                        .text = l->text != NULL ? l->text : "",
-                                       .guardian = l->guardian};
+                                       .guardian = l->guardian,
+                                       .disk.why = l->guard_why};
 
     x->observer.reported(cluster_resource(executor_state(x), l->id), &m, x->observer.data);
 }

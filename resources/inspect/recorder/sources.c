@@ -201,9 +201,13 @@ bool mount_is_watched(const struct mount_table *mounts, const struct mount_entry
 
 uint64_t source_events(enum source_purpose purpose, enum source_group group)
 {
-    uint64_t of_files = purpose == SOURCE_OPENS ? FAN_OPEN | FAN_OPEN_EXEC | FAN_ONDIR : FAN_MODIFY;
+    bool has_names = group == GROUP_OF_HANDLES;
 
-    return of_files | FAN_CLOSE_WRITE | (group == GROUP_OF_HANDLES ? FAN_CREATE | FAN_MOVED_TO : 0);
+    /* A write through a mapping or with splice() shows only when the file is closed. */
+    if (purpose == SOURCE_WRITES)
+        return FAN_MODIFY | FAN_CLOSE_WRITE | (has_names ? FAN_MOVED_TO : 0);
+    return FAN_OPEN | FAN_OPEN_EXEC | FAN_CLOSE_WRITE | FAN_ONDIR |
+           (has_names ? FAN_CREATE | FAN_MOVED_TO : 0);
 }
 
 /* Mark the whole file system: a mark on a mount would miss other mount namespaces. */

@@ -27,7 +27,6 @@ constexpr uint64_t RECHECK_MS = 5000; /* Between two checks that the places stil
 constexpr unsigned SUSPECTS_MAX = 256;
 constexpr unsigned ENTRIES_MAX = 2048;
 constexpr unsigned SEARCH_DEPTH = 8;
-constexpr unsigned SEPARATE_PLACES_MAX = 8;
 constexpr unsigned PLACES_MAX = 32;
 constexpr unsigned PROCESSES_MAX = 32;
 
@@ -48,11 +47,25 @@ struct known_place {
 
 /* --------------------------------------------------------------------- files */
 
+static const struct service_volume *find_volume(const struct written_data *w, const char *path)
+{
+    for (const struct service_volume *v = w->volumes; v != nullptr; v = v->next)
+        if (path_is_within(path, v->path) && !place_is_standard_directory(v->path))
+            return v;
+    return nullptr;
+}
+
 static bool is_out_of_scope(const struct written_data *w, const char *path)
 {
     const struct mount_entry *m = mount_table_containing(w->mounts, path);
+    const struct service_volume *v = find_volume(w, path);
+    /* Many images keep their data in a volume below /etc. */
+    bool is_in_scratch_volume =
+        v != nullptr && place_is_never_data(v->own) &&
+        (!path_is_within(v->own, "/etc") || place_is_machine_specific(v->own));
 
-    return m == nullptr || strcmp(m->type, "tmpfs") == 0 || place_is_never_data(path);
+    return m == nullptr || strcmp(m->type, "tmpfs") == 0 || place_is_never_data(path) ||
+           is_in_scratch_volume;
 }
 
 /* A look at a file could wait for a server, or keep the cluster's storage busy. */
@@ -149,17 +162,8 @@ static bool is_covered(const struct written_data *w, const char *path)
     return false;
 }
 
-static const struct service_volume *find_volume(const struct written_data *w, const char *path)
-{
-    for (const struct service_volume *v = w->volumes; v != nullptr; v = v->next)
-        if (path_is_within(path, v->path))
-            return v;
-    return nullptr;
-}
-
 /* A place never reaches above the file's mount, or above a path that the operator has accepted. */
-static const char *choose_place(const struct written_data *w, const char *file, bool is_crowded,
-                                struct arena *a)
+static const char *choose_place(const struct written_data *w, const char *file, struct arena *a)
 {
     const struct service_volume *v = find_volume(w, file);
     const char *parent = path_parent(file, a), *place = place_top_directory(parent, a);
@@ -167,9 +171,7 @@ static const char *choose_place(const struct written_data *w, const char *file, 
 
     if (w->is_guest || place_is_standard_directory(parent))
         return file;
-    while (is_crowded && !place_is_standard_directory(path_parent(place, a)))
-        place = path_parent(place, a);
-    if (v != nullptr && !place_is_standard_directory(v->path))
+    if (v != nullptr)
         place = v->path;
     VALUE_EACH (path, w->accepted)
         if (path_is_within(file, path->str) && path_is_within(path->str, limit))
@@ -216,7 +218,7 @@ static void note_data_file(struct written_data *w, const char *file, uint64_t si
     LL_COUNT(w->places, p, count);
     if (count >= PLACES_MAX || is_covered(w, file))
         return;
-    p = find_or_add_place(w, choose_place(w, file, count >= SEPARATE_PLACES_MAX, a), since_ms);
+    p = find_or_add_place(w, choose_place(w, file, a), since_ms);
     set_witness(p, file);
     w->on_place(p->path, true, w->data);
 }
@@ -266,8 +268,9 @@ static uint64_t a_moment_ago_ms()
     return MAX(clock_slewed_ms(), RENAME_MS) - RENAME_MS;
 }
 
-/* Not every file system reports renames, so a file may be elsewhere by now: in its own directory,
- * or, as in a maildir, in one beside the directory for temporary files. */
+/* No event reports a link, and not every file system reports renames. So a file may be elsewhere by
+ * now: in its own directory, or, as in a maildir, in one beside the directory for temporary files.
+ */
 static void follow_rename(struct written_data *w, const struct suspect *s, struct arena *a)
 {
     const char *parent = path_parent(s->path, a);
@@ -418,9 +421,8 @@ static void visit_process(struct written_data *w, pid_t pid, bool with_files)
 
     for (const struct mount_entry *m = v.mounts.entries; m < v.mounts.entries + v.mounts.count;
          m++) {
-        const char *source = m->read_only || m->point[1] == '\0' || place_is_never_data(m->point)
-                                 ? nullptr
-                                 : process_mount_on_node(m, w->mounts, a);
+        const char *source =
+            m->read_only || m->point[1] == '\0' ? nullptr : process_mount_on_node(m, w->mounts, a);
 
         if (source != nullptr && (is_container || strcmp(source, m->point) != 0))
             add_volume(w, m->point, source);

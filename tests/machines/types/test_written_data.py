@@ -4,8 +4,8 @@ The root of a machine is an overlay, whose events carry descriptors and say noth
 /mnt/disk is an ext4, whose events carry file handles. Each test works on both.
 """
 import itertools
-import re
 
+import engines
 import pytest
 from disks import shared_disk
 from hosts import DATA, cluster, wait_for
@@ -33,34 +33,18 @@ PORTS = itertools.count(9000)
 each_disk = pytest.mark.parametrize("disk", ["/srv", "/mnt/disk"])
 
 
-class Service:
-    def __init__(self, node, disk, kind="process"):
-        self.node, self.port = node, next(PORTS)
-        self.name = f"app{self.port}"
-        self.top = f"{disk}/{self.name}"
-        node.sh(f"mkdir -p {self.top}/generated {self.top}/checked")
-        command = f"/usr/bin/python3 /opt/server.py {self.port} {self.top}"
-        node.write(f"/etc/systemd/system/{self.name}.service",
-                   f"[Service]\nPrivateTmp=yes\nExecStart={command}\n")
-        definition = (["process", f"CommandLine=exec {command}"] if kind == "process"
-                      else [f"systemd:{self.name}"])
-        node.holdfast("group", "create", self.name)
-        node.holdfast("resource", "create", f"{self.name}/{self.name}", "--type", *definition,
-                      f"ReadyTcp={self.port}", "IsAlivePollInterval=500",
-                      f"CheckCommand=date >{self.top}/checked/time")
-        node.holdfast("group", "online", self.name, "--wait")
+class Resource:
+    """A running resource in a group of its own, whose directories are below `top`."""
 
-    def run(self, command):
-        self.node.write("/run/request", command + "\n")
-        assert self.node.sh(f"bash -c 'exec 3<>/dev/tcp/127.0.0.1/{self.port}; "
-                            "cat /run/request >&3; cat <&3'") == "0"
+    def __init__(self, node, name, top, definition):
+        self.node, self.name, self.top = node, name, top
+        node.holdfast("group", "create", name)
+        node.holdfast("resource", "create", f"{name}/{name}", "--type", *definition)
+        node.holdfast("group", "online", name, "--wait")
 
     def places(self):
-        found = set()
-        log = self.node.sh("journalctl --sync; journalctl -u holdfastd")
-        for verb, path in re.findall(r"has( no more)? data in (\S+)", log):
-            (found.discard if verb else found.add)(path)
-        return {path.removeprefix(self.top + "/") for path in found if self.name in path}
+        places = self.node.ask("resource", "show", self.name).get("data_places", [])
+        return {place["path"].removeprefix(self.top + "/") for place in places}
 
     def wait_for_places(self, *wanted):
         wait_for(lambda: [self.places()], f"the places are {wanted}",
@@ -68,6 +52,34 @@ class Service:
 
     def stop(self):
         self.node.holdfast("group", "offline", self.name, "--wait")
+
+
+class Service(Resource):
+    def __init__(self, node, disk, kind="process"):
+        self.port = next(PORTS)
+        name = f"app{self.port}"
+        top = f"{disk}/{name}"
+        node.sh(f"mkdir -p {top}/generated {top}/checked")
+        command = f"/usr/bin/python3 /opt/server.py {self.port} {top}"
+        node.write(f"/etc/systemd/system/{name}.service",
+                   f"[Service]\nPrivateTmp=yes\nExecStart={command}\n")
+        definition = (["process", f"CommandLine=exec {command}"] if kind == "process"
+                      else [f"systemd:{name}"])
+        super().__init__(node, name, top, [
+            *definition, f"ReadyTcp={self.port}", "IsAlivePollInterval=500",
+            f"CheckCommand=date >{top}/checked/time"])
+
+    def run(self, command):
+        self.node.write("/run/request", command + "\n")
+        assert self.node.sh(f"bash -c 'exec 3<>/dev/tcp/127.0.0.1/{self.port}; "
+                            "cat /run/request >&3; cat <&3'") == "0"
+
+
+@pytest.fixture(scope="module")
+def docker(node):
+    if why := engines.why_not("docker"):
+        pytest.skip(why)
+    return engines.Engine(node, "docker")
 
 
 @pytest.fixture(scope="module")
@@ -126,8 +138,24 @@ def test_a_place_is_withdrawn_when_it_is_emptied(node, disk):
     app.run("rm queue/1")
     app.wait_for_places()
     app.run("echo x >queue/2")
-    app.wait_for_places("queue")
     app.stop()
+    node.holdfast("group", "online", app.name, "--wait")
+    app.stop()
+    assert app.places() == {"queue"}, "a run that writes nothing still has the data"
+    node.sh(f"rm {app.top}/queue/2")
+    node.holdfast("group", "online", app.name, "--wait")
+    app.wait_for_places()
+    app.stop()
+
+
+def test_a_stop_is_reported_only_after_the_last_writes(node):
+    app = Service(node, "/srv")
+    app.run("mkdir saved")
+    recorder = node.pid("^hf-recorder")
+    node.sh(f"kill -STOP {recorder}; (sleep 0.5; kill -CONT {recorder}) >/dev/null 2>&1 &")
+    app.stop()
+    assert app.places() == {"saved"} or "the recorder process is late" in node.sh(
+        "journalctl --sync; journalctl -u holdfastd")
 
 
 def test_writes_are_still_followed_after_a_restart_of_the_daemon(node):
@@ -136,6 +164,31 @@ def test_writes_are_still_followed_after_a_restart_of_the_daemon(node):
     recorder = node.pid("^hf-recorder")
     node.sh(f"kill -KILL $(cat {DATA}/pid)")
     wait_for(lambda: set(node.pids("^hf-recorder")) - {recorder}, "there is another recorder")
+    wait_for(lambda: node.ask("resource", "show", app.name), "the daemon answers")
     wait_for(lambda: app.run("date >later/file") or "later" in app.places(), "a write is seen")
     app.stop()
     assert app.places() == {"later", "saved"}
+
+
+@each_disk
+@pytest.mark.parametrize("kind", ["docker", "unit"])
+def test_the_volume_of_a_container_is_its_place(node, docker, disk, kind):
+    name = f"box{next(PORTS)}"
+    top = f"{disk}/{name}"
+    node.sh(f"mkdir -p {top}/db/tables {top}/idle {top}/spool")
+    volumes = [f"{top}/db:/db", f"{top}/idle:/idle", f"{top}/spool:/var/log/spool"]
+    node.write(f"{top}/idle/run", "trap exit TERM\nwhile :; do echo x >/layer; "
+               "echo x >/var/log/spool/a; echo x >/db/tables/a; sleep 0.3; done\n")
+    node.write(f"/etc/systemd/system/{name}.service", f"""[Service]
+ExecStart=/usr/bin/docker run --rm --name {name} --network host -v {" -v ".join(volumes)} \\
+    {engines.IMAGE} sh /idle/run
+ExecStop=/usr/bin/docker stop {name}
+SuccessExitStatus=143
+""")
+    definition = [f"systemd:{name}"] if kind == "unit" else [
+        "docker", f"Image={engines.IMAGE}", "Network=host", "Command=sh /idle/run",
+        *(f"Volumes+={volume}" for volume in volumes)]
+    box = Resource(node, name, top, definition)
+    box.wait_for_places("db")
+    box.stop()
+    assert box.places() == {"db"}
