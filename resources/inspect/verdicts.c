@@ -63,10 +63,11 @@ static const char *copy_from_owner(const struct comparison *c, const char *path)
 
 static const char *copy_permissions(const struct comparison *c, const struct pair *p)
 {
-    const struct shell_words path = shell_path(p->here->real);
+    const char *path = p->here->real;
 
     return RUN(c, "chown %s:%s %s && chmod %o %s", shell_word(p->there->user).text,
-               shell_word(p->there->group).text, path.text, p->there->mode, path.text);
+               shell_word(p->there->group).text, shell_path(path).text, p->there->mode,
+               shell_path(path).text);
 }
 
 static enum finding_kind severity(const struct pair *p)
@@ -120,13 +121,13 @@ static const char *format_renumbering(const struct comparison *c, int position, 
 {
     const struct described_owner *there = &c->owners->file_owners[position];
     const struct shell_words name = shell_operand(there->name);
-    const char *colon = there->is_group ? ":" : "";
+    const char *colon_word = there->is_group ? ":" : "";
     uint32_t id = c->own->file_owners[position].id;
 
     if (id != 0)
         return arena_printf(c->out->a, "%s %u %s && chown -hR --from=%s%u %s%u /etc /run /var",
                             there->is_group ? "groupmod -g" : "usermod -u", there->id, name.text,
-                            colon, id, colon, there->id);
+                            colon_word, id, colon_word, there->id);
     return arena_printf(c->out->a, "%s %u%s%s %s", there->is_group ? "groupadd -g" : "useradd -u",
                         there->id, has_group ? " -g " : "",
                         has_group ? shell_word(there->name).text : "", name.text);
