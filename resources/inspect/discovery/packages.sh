@@ -2,7 +2,8 @@
 # Asks the package manager about units. Each argument is UNIT_FILE:MAIN_PID. Prints these lines:
 #
 #   UNIT_FILE=PACKAGES  the package that has installed the file, and that of the program
-#   UNIT_FILE:PATH      a path in /etc, /var or /srv that belongs to that package alone
+#   UNIT_FILE:PATH      a path in /etc, /var or /srv that belongs to that package alone, or a
+#                       configuration file of no package whose name is built into the program
 #
 # Packages that are built from one source count as one, since a program's configuration is often
 # in a package of its own. Of paths that contain each other, only the upper one is printed.
@@ -32,7 +33,15 @@ list_packages() {
     fi
 }
 
-list_packages | awk -v units="$units" '
+# Prints "default UNIT_FILE PATH".
+list_defaults() {
+    for unit; do
+        grep -aoE '/etc/[[:alnum:]_/-]+\.(cfg|conf|ini|toml|yaml|yml)' "/proc/${unit##*:}/exe" |
+            sed "s|^|default ${unit%:*} |"
+    done
+}
+
+{ list_packages; list_defaults "$@"; } | awk -v units="$units" '
 function without_usr(path) { sub(/^\/usr/, "", path); return path }
 function parent(path) { sub(/\/[^\/]*$/, "", path); return path }
 
@@ -52,6 +61,7 @@ function is_listed(path, package) {
 }
 
 $1 == "source" { source[$2] = $3 }
+$1 == "default" && !($3 in owners) { print $2 ":" $3 }
 $1 == "file" && NF == 3 {
     owners[without_usr($3)] = owners[without_usr($3)] " " $2
     has_entries[parent($3)] = 1
@@ -78,10 +88,9 @@ END {
         for (path in owners)
             if (path ~ /^\/(etc|var|srv)\// && is_listed(path, package))
                 print unit ":" path
-        # The program itself may have created these.
-        if (!(("/var/lib/" package) in owners))
-            print unit ":/var/lib/" package
-        if (!(("/etc/" package) in owners))
-            print unit ":/etc/" package
+        # The program or the scripts of the package may have created these.
+        for (i = split("/etc/ /etc/default/ /var/lib/", parents, " "); i > 0; i--)
+            if (!((parents[i] package) in owners))
+                print unit ":" parents[i] package
     }
 }' | sort -u

@@ -7,6 +7,8 @@
 
 #include "base/array.h"
 #include "base/format/sanitize.h"
+#include "base/text.h"
+#include "resources/inspect/local_ports.h"
 #include "resources/inspect/places.h"
 #include "resources/inspect/recorder/units.h"
 #include "resources/os/cgroup.h"
@@ -118,6 +120,12 @@ bool path_is_for_scratch(const char *path)
         if (path_is_within(path, places[i]))
             return true;
     return false;
+}
+
+bool noted_port_is_loopback(const struct noted_port *p)
+{
+    return strcmp(p->address, "::1") == 0 ||
+           (address_is_on_every_node(p->address) && !name_is_in_list(p->address, "0.0.0.0 ::"));
 }
 
 bool text_is_printable(const char *text)

@@ -114,6 +114,8 @@ bool path_suggests_data(const char *path);
  * such as log/ elsewhere is not enough, since it may be that of a transaction log. */
 bool path_is_for_scratch(const char *path);
 
+bool noted_port_is_loopback(const struct noted_port *p);
+
 /* Return whether `text` can stand in a shell command that root will paste. */
 bool text_is_printable(const char *text);
 

@@ -1,11 +1,8 @@
 #include "resources/inspect/discovery/ties.h"
 
-#include <ctype.h>
-
 #include "base/text.h"
 #include "resources/inspect/discovery/helper.h"
 #include "resources/inspect/discovery/unit.h"
-#include "resources/inspect/local_ports.h"
 #include "resources/inspect/places.h"
 
 enum { PORT_SMTP = 25, PORT_DNS = 53 };
@@ -40,19 +37,13 @@ static const char *find_tie_of_systemd(const struct subject *a, const struct sub
 
 /* ------------------------------------------------------------------- sockets */
 
-static bool is_loopback(const struct noted_port *p)
-{
-    return strcmp(p->address, "::1") == 0 ||
-           (address_is_on_every_node(p->address) && !name_is_in_list(p->address, "0.0.0.0 ::"));
-}
-
 /* A number alone may be the port of another machine. A port that only this node can reach has a
  * client here, so a weaker sign suffices for it. */
 static bool line_names_port(const char *line, const struct noted_port *p)
 {
     return strstr(line, "localhost") != nullptr || strstr(line, "127.0.0.1") != nullptr ||
            strstr(line, "::1") != nullptr ||
-           (is_loopback(p) && strcasestr(line, "port") != nullptr);
+           (noted_port_is_loopback(p) && strcasestr(line, "port") != nullptr);
 }
 
 static bool text_names_port(const char *text, const struct noted_port *p, struct arena *a)
@@ -74,7 +65,7 @@ static bool text_names_port(const char *text, const struct noted_port *p, struct
 /* Each node has a resolver of its own, and a relay for its own mail. */
 static bool serves_machine(const struct noted_port *p)
 {
-    return p->port == PORT_DNS || (p->port == PORT_SMTP && is_loopback(p));
+    return p->port == PORT_DNS || (p->port == PORT_SMTP && noted_port_is_loopback(p));
 }
 
 static const char *find_use_of_port(const struct subject *client, const struct subject *server)

@@ -297,7 +297,12 @@ static const char *ask_package_manager(struct subject *s)
     for (unsigned i = 0; i < s->unit_count + s->bystander_count; i++)
         argv[4 + i] = arena_printf(s->a, "%s:%s", unit_file(unit_at(s, i)),
                                    helper_field(unit_at(s, i)->shown, "MainPID", s->a));
-    return helper_run(argv, s->a, &status);
+    const char *output = helper_run(argv, s->a, &status);
+
+    if (status != 0)
+        subject_gap(s, "The package manager has not answered, so the service's configuration and "
+                       "data may be incomplete. Repeat the command.");
+    return output;
 }
 
 /* Without a package, only the unit's name says where its files may be. */
@@ -419,6 +424,14 @@ static void add_bystanders(struct subject *s)
     }
 }
 
+static bool serves_only_this_node(const struct subject *unit)
+{
+    for (unsigned i = 0; i < unit->port_count; i++)
+        if (!noted_port_is_loopback(&unit->ports[i]))
+            return false;
+    return unit->port_count > 0 || unit->listens_at.count > 0;
+}
+
 /* A client may connect to its database only for a request, and by a default that no file names. */
 static void note_bystanders(struct subject *s)
 {
@@ -427,15 +440,15 @@ static void note_bystanders(struct subject *s)
     for (unsigned i = 0; i < s->bystander_count; i++) {
         struct subject *unit = s->bystanders[i];
 
-        if (unit->data_count > 0 && unit->listens_at.count > 0 && !unit->is_managed &&
+        if (unit->data_count > 0 && serves_only_this_node(unit) && !unit->is_managed &&
             !unit->is_left_out)
             text_set_add(&stateful, unit->name);
         bytes_release(&unit->pids);
     }
     if (stateful.count > 0)
         subject_note(s,
-                     "These units have data and a local socket, but the service was not seen to "
-                     "use them: %s. If it does, name them too.",
+                     "These units have data and serve only this node, but the service was not "
+                     "seen to use them: %s. If it does, name them too.",
                      text_set_join(&stateful, s->a));
 }
 

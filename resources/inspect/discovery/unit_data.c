@@ -282,13 +282,14 @@ static void weigh_mention(struct subject *s, const struct mention *m)
     if (!exists(f) || is_common_directory(f->path) || !path_suggests_data(f->path) ||
         path_is_within(f->path, "/etc"))
         return;
-    bool is_working_directory = text_set_has(&s->doubtful, f->path);
+    /* An application that no package has installed works among its own code. */
+    bool may_be_code = s->package == nullptr && text_set_has(&s->doubtful, f->path);
 
     if (f->kind == PATH_FILE ? may_have_written(s, f) && (f->mode & S_IXUSR) == 0
                              : seems_written(s, f))
         add_directory_of(s, f, arena_printf(s->a, "%s names it, and it may write there", source),
                          true);
-    else if (f->kind == PATH_DIRECTORY && is_served_content(f->path) && !is_working_directory)
+    else if (f->kind == PATH_DIRECTORY && is_served_content(f->path) && !may_be_code)
         add_directory(s, f, arena_printf(s->a, "%s names it as content to serve", source), true);
     else if (m->source->kind == TEXT_SETTINGS && may_write_for_clients(s, f))
         add_directory(s, f, arena_printf(s->a, "%s names it, and it may write there", source),

@@ -116,6 +116,14 @@ UNKNOWN = [
         store=f"echo order | {CURL} -T - ftp://$IP/incoming/$WORD",
         fetch=f"{CURL} ftp://$IP/incoming/",
         data=["/srv/ftp"]),
+    Service(
+        "rsync", "rsync",
+        # Only the program itself names this file.
+        setup="""mkdir -p /data/drop
+                 printf '%s\\n' [drop] path=/data/drop 'read only=no' uid=0 >/etc/rsyncd.conf""",
+        store="rsync /etc/hostname rsync://$IP/drop/$WORD",
+        fetch="rsync rsync://$IP/drop/",
+        data=["/data/drop"]),
 ]
 
 
