@@ -2,12 +2,16 @@
 import pathlib
 
 import pytest
+from disks import shared_disk, why_no_disks
 from hosts import Host, cluster, wait_for
 
 pytestmark = [pytest.mark.safety, pytest.mark.long]
 PATIENCE_S = 90
 SERVER = pathlib.Path(__file__).parents[3] / "docs/examples/web/server.py"
-MOUNT = "mkdir -p /shared/export /srv/data; mount --bind /shared/export /srv/data"
+# A stand-in for shared storage: the machines have one kernel, so all get the same file system.
+MOUNT = """test -e /dev/export || mknod /dev/export b $(cat /shared/device)
+    mount --mkdir /dev/export /mnt/export; mkdir -p /mnt/export/data
+    mount --mkdir --bind /mnt/export/data /srv/data; umount /mnt/export"""
 
 
 def start_server(nodes: list[Host], directory: str) -> None:
@@ -59,8 +63,10 @@ def test_a_service_waits_for_the_node_that_has_its_data() -> None:
         wait_for(lambda: ask(n3, n2) is not None, "n2 serves without the data", PATIENCE_S)
 
 
+@pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 def test_a_service_starts_only_with_its_mount() -> None:
-    with cluster(3) as (n1, n2, n3):
+    with cluster(3) as (n1, n2, n3), shared_disk([n1.machine]):
+        n1.sh("stat -Lc '%Hr %Lr' /dev/sdx >/shared/device")
         for node in n1, n3:
             node.sh(MOUNT)
         start_server([n1, n2, n3], "/srv/data")

@@ -25,12 +25,11 @@ pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(WHY_NOT), reason=WHY_NOT
 SECONDS = float(os.environ.get("HOLDFAST_TEST_HEALTHY_SECONDS", "660"))
 PATIENCE_S = 180
 
+# These services keep data on the node's own disk, and move without it. No other may be pinned.
+OWN_DATA = {"redis": ["/var/lib/redis"],
+            "postfix": ["/var/mail", "/var/spool/postfix", "/var/lib/postfix"]}
 # The notices that are true: the kind, a pattern for the whole statement, and why it is true.
 TRUE_NOTICES = [
-    ("data-stays-behind", r"redis-server on n.: the service writes data to /var/lib/redis, .*",
-     "Redis saves the client's counter on the node's own disk."),
-    ("data-stays-behind", r"postfix-server on n.: the service writes data to /var/mail, .*",
-     "Postfix delivers the client's mail to the node's own disk."),
     ("standby-differs", r"sshd-server on n.: the file /etc/ssh/ssh_host_\S+ has other contents .*",
      "Each node has two pairs of host keys of its own, so clients complain after a move."),
     ("standby-differs", r"bind-server on n.: the file /etc/bind/rndc.key has other contents .*",
@@ -138,10 +137,11 @@ class Site:
     def start(self) -> None:
         for service in SERVICES:
             name, owner = service.name, self.first_owner(service)
+            accepted = " ".join(f"MayDiffer={path}" for path in OWN_DATA.get(name, []))
             owner.sh(f"""holdfast group create {name}
                 holdfast resource create {name}/{name}-ip --type address \\
                     Address={address_of(service)}
-                holdfast resource create {name}/{name}-server --type {service.definition}
+                holdfast resource create {name}/{name}-server --type {service.definition} {accepted}
                 holdfast resource depend {name}-server --on {name}-ip
                 holdfast group online {name} --node {owner.name} --wait""")
             self.owners[name] = owner

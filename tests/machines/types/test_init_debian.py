@@ -83,7 +83,7 @@ def test_the_status_names_the_data_of_a_unit_that_was_said_to_have_none() -> Non
         assert proposed.says("Whatever is in /var/lib/redis stays behind at each move")
         follow_steps(nodes, proposed)
         store(redis, n1, n1, ADDRESS, "order")
-        wait_for(lambda: "writes data to /var/lib/redis" in n1.holdfast("cluster", "status"),
+        wait_for(lambda: "MayDiffer+=/var/lib/redis" in n1.holdfast("cluster", "status"),
                  "the status names the data", 180)
-        wait_for(lambda: "data stays behind" in n1.holdfast("watch", "--once"),
+        wait_for(lambda: "has nowhere to go" in n1.holdfast("watch", "--once"),
                  "the headline promises no safe failover", 180)

@@ -52,7 +52,7 @@ def put_the_example_on_the_disk(nodes: list[Host]) -> None:
 def test_data_is_moved_to_a_shared_disk() -> None:
     with cluster_with_disk() as (nodes, outside, disk):
         put_the_example_on_the_disk(nodes)
-        assert "behind" not in nodes[0].holdfast("cluster", "status")
+        assert "stays on" not in nodes[0].holdfast("cluster", "status")
         assert_data_survives(web_client(outside, f"{NETWORK}.82"), nodes, "api", disk.cut_power)
 
 

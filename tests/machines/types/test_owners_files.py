@@ -8,7 +8,7 @@ from hosts import DATA, Host, cluster, wait_for
 
 PATIENCE_S = 120
 WORDS = {"unfit": "is not ready to take over", "differs": "with other files than",
-         "stays-behind": "would stay behind"}
+         "stays-behind": "whose own disk has the data"}
 IDLE = "import time\ntime.sleep(9999)\n"
 
 
@@ -124,7 +124,7 @@ def test_a_full_disk_a_missing_mount_and_data_that_stays_behind(hosts):
     assert [(d["resource"], d["node"]) for d in behind] == [("ledger-app", "n1")]
     n2.sh("umount /var/lib/ledger; mount --bind /shared/album /srv/album")
     wait_for_paths(n3, "unfit")
-    wait_for(lambda: "If n1 fails now, data stays behind" in n3.holdfast("watch", "--once"),
+    wait_for(lambda: "ledger has nowhere to go" in n3.holdfast("watch", "--once"),
              "the risk names the data", PATIENCE_S)
     follow_advice(n3)
     wait_for_paths(n3, "stays-behind")
