@@ -55,8 +55,10 @@ void disk_on_settings_change(struct resource_record *r, const struct property_li
     struct disk_state *d = &r->resource.disk;
 
     /* With other settings, a service may need more than the lease, as if it had never run. */
-    if (!resource_has_disk(&r->resource) && d->guard == DISK_GUARD_UNNEEDED && list->count > 0)
-        d->guard = d->presumed = DISK_GUARD_UNKNOWN;
+    if (!resource_has_disk(&r->resource) && d->guard == DISK_GUARD_UNNEEDED && list->count > 0) {
+        disk_state_release(d);
+        *d = (struct disk_state){};
+    }
     if (!properties_change_device(&r->resource, list))
         return;
     d->tested_ms = d->locked_ms = 0;
@@ -241,9 +243,14 @@ static void write_disk_state_fields(const void *object, struct field_writer *w)
     field_uint(w, "tested_ms", d->tested_ms);
 }
 
+static bool is_in_use(const struct disk_state *d)
+{
+    return d->tag != 0 || d->guard != DISK_GUARD_UNKNOWN || d->presumed != DISK_GUARD_UNKNOWN;
+}
+
 void disk_state_write(const struct disk_state *d, struct field_writer *w)
 {
-    if (field_object(w, "disk", d->tag != 0 || d->guard != DISK_GUARD_UNKNOWN))
+    if (field_object(w, "disk", is_in_use(d)))
         fields_write(d, write_disk_state_fields, w->s);
 }
 
@@ -267,7 +274,7 @@ void disk_state_read(struct field_reader *r, struct disk_state *ret)
     ret->lock = read_uint(&f, "lock", UINT64_MAX);
     ret->locked_ms = read_uint(&f, "locked_ms", UINT64_MAX);
     ret->tested_ms = read_uint(&f, "tested_ms", UINT64_MAX);
-    r->bad |= !fields_end(&f) || (ret->tag == 0 && ret->guard == DISK_GUARD_UNKNOWN);
+    r->bad |= !fields_end(&f) || !is_in_use(ret);
 }
 
 void disk_state_release(struct disk_state *d)
