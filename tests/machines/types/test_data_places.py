@@ -1,27 +1,26 @@
 """A service starts only where its data is. A client judges that, and all settings are defaults."""
 import pathlib
 
+import file_server_mount
 import pytest
-from disks import shared_disk, why_no_disks
 from hosts import Host, cluster, wait_for
 
-pytestmark = [pytest.mark.safety, pytest.mark.long]
+pytestmark = pytest.mark.safety
 PATIENCE_S = 90
 SERVER = pathlib.Path(__file__).parents[3] / "docs/examples/web/server.py"
-# A stand-in for shared storage: the machines have one kernel, so all get the same file system.
-MOUNT = """test -e /dev/export || mknod /dev/export b $(cat /shared/device)
-    mount --mkdir /dev/export /mnt/export; mkdir -p /mnt/export/data
-    mount --mkdir --bind /mnt/export/data /srv/data; umount /mnt/export"""
+MOUNT = """mkdir -p /srv/files; test -e /dev/fuse || mknod -m 666 /dev/fuse c 10 229
+    systemd-run --collect python3 /opt/mount.py /srv/files
+    until mountpoint -q /srv/files; do sleep 0.1; done"""
 
 
-def start_server(nodes: list[Host], directory: str) -> None:
+def start_server(nodes: list[Host], directory: str, before: str = "") -> None:
     for node in nodes:
         node.write("/opt/server.py", SERVER.read_text("utf-8"))
         node.sh(f"mkdir -p {directory}")
     n1 = nodes[0]
     n1.holdfast("group", "create", "api", "--preferred", ",".join(node.name for node in nodes))
     n1.holdfast("resource", "create", "api/server", "--type", "process", "ReadyTcp=8000",
-                f"CommandLine=exec python3 /opt/server.py {directory}/numbers 8000")
+                f"CommandLine={before}exec python3 /opt/server.py {directory}/numbers 8000")
     n1.holdfast("group", "online", "api", "--node", "n1", "--wait")
 
 
@@ -63,24 +62,27 @@ def test_a_service_waits_for_the_node_that_has_its_data() -> None:
         wait_for(lambda: ask(n3, n2) is not None, "n2 serves without the data", PATIENCE_S)
 
 
-@pytest.mark.skipif(bool(why_no_disks()), reason=why_no_disks())
 def test_a_service_starts_only_with_its_mount() -> None:
-    with cluster(3) as (n1, n2, n3), shared_disk([n1.machine]):
-        n1.sh("stat -Lc '%Hr %Lr' /dev/sdx >/shared/device")
+    with cluster(3) as (n1, n2, n3):
+        for node in n1, n2, n3:
+            node.write("/opt/mount.py", pathlib.Path(file_server_mount.__file__).read_text("ascii"))
         for node in n1, n3:
             node.sh(MOUNT)
-        start_server([n1, n2, n3], "/srv/data")
-        assert ask(n2, n1, "--data 42") is not None
+        n2.sh("mkdir /srv/files")
+        start_server([n1, n2, n3], "/tmp/api", before="date >>/srv/files/journal; ")
         wait_for(lambda: "n2 lacks a mount" in n2.sh("holdfast what-if move api --to n2 || true"),
                  "n2 has reported the missing mount", PATIENCE_S)
-        assert data_places(n2) == [("/srv/data", None)]
+        assert data_places(n2) == [("/srv/files", None)]
 
         n1.sh("systemctl stop holdfastd")
-        assert wait_for(lambda: ask(n2, n3), "n3 answers", PATIENCE_S) == ["42"]
+        wait_for(lambda: ask(n2, n3) is not None, "n3 answers, although n2 is preferred",
+                 PATIENCE_S)
 
+        n2.wait("group", "api", "Online")
         n2.holdfast("group", "offline", "api", "--wait")
-        n3.sh("umount /srv/data")
-        assert "is not mounted at /srv/data" in n2.sh("! holdfast group online api --wait 2>&1")
+        n3.sh("umount /srv/files")
+        assert "is not mounted at /srv/files" in n2.sh("! holdfast group online api --wait 2>&1")
         assert ask(n2, n2) is None and ask(n2, n3) is None
+        assert n2.sh("ls /srv/files") == n3.sh("ls /srv/files") == ""
         n2.sh(MOUNT)
-        assert wait_for(lambda: ask(n3, n2), "n2 answers", PATIENCE_S) == ["42"]
+        wait_for(lambda: ask(n3, n2) is not None, "n2 answers with the mount", PATIENCE_S)
