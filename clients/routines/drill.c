@@ -174,10 +174,21 @@ static bool choose_group_actions(struct drill *d)
     d->drain = d->resume = (struct action){.method = "group.move",
                                            .name = d->group,
                                            .group = d->group,
-                                           .node = d->target,
+
                                            .flags = FLAG_MOVE_RETURN};
     d->resume.node = d->name;
     return true;
+}
+
+/* Get the node that would run the drilled group after a real loss; NULL: none. */
+static const char *find_failover_target(const struct drill *d)
+{
+    const struct value groups = tree_array_at(d->loss, "groups");
+    const struct value *effect = tree_find_named(&groups, d->group);
+
+    return state_is_running(value_text(effect, "state")) && !is_on_drill_node(d, effect)
+               ? value_text(effect, "owner")
+               : NULL;
 }
 
 /* A drain's dry run ignores resource locks if the drill will wait for them. */
@@ -190,10 +201,12 @@ static bool simulate_first_move(struct drill *d, const struct value *cluster)
     tree_put(a, &step, "name", tree_text(d->drain.name));
     tree_put(a, &step, "flags",
              tree_uint(ignores_locks ? drain_flags_to_ignore_locks(cluster) : d->drain.flags));
-    if (d->group == NULL)
+    if (d->group == NULL) {
         tree_put(a, &step, "drain", tree_bool(true));
-    else
-        tree_put(a, &step, "node", tree_text(d->target));
+    } else {
+        d->drain.node = d->target != NULL ? d->target : find_failover_target(d);
+        tree_put(a, &step, "node", tree_text(d->drain.node));
+    }
     return simulate_step(d, &step, &d->plan);
 }
 

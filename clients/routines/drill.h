@@ -17,7 +17,7 @@ struct drill {
     struct routine routine;
     const char *name;   /* The node to drill. With `group`, the planning sets it to the owner. */
     const char *group;  /* The only group to drill; NULL: all of the node. */
-    const char *target; /* Where `group` moves; NULL: to the best node. */
+    const char *target; /* Where `group` moves; NULL: as in a failover. */
     uint64_t settle_ms; /* How long the groups are watched on their new nodes. */
     const char *check_command; /* The user's judge of the data; NULL: none. */
     /* Run that command with the four NAME=VALUE of `variables`. Returns NULL, or how it failed. */

@@ -282,7 +282,7 @@ static const struct {
      "Let each drain wait until the locks have ended. Without this, a lock stops the roll."},
     {OPTION_WAIT_FOR_LOCKS, "cluster drill",
      "Move a locked group when its locks have ended. Without this, it fails the drill."},
-    {OPTION_TO, "group drill", "Move the group to NODE. Default: the best node."},
+    {OPTION_TO, "group drill", "Move the group to NODE. Default: as in a failover."},
     {OPTION_SETTLE, "cluster drill,group drill",
      "Watch the groups on their new nodes for TIME. Default: 10s."},
     {OPTION_WAIT_FOR_LOCKS, "cluster stop", "Begin only when no resource is locked."},

@@ -93,11 +93,11 @@ static const char *describe_disk_problem(const struct finder *f, enum problem pr
                             "some watchdogs never reset their machine",
                             s, names, attention_format_names(f, &all->nodes));
     if (problem == UNTESTED)
-        return arena_printf(f->a,
-                            "the reservation of resource%s %s has not been tested against a second "
-                            "writer, which no drill does. It does not "
-                            "separate virtual machines that share their host's SCSI initiator",
-                            s, names);
+        return arena_printf(
+            f->a,
+            "the reservation of resource%s %s has not passed a disk test, which no drill replaces, "
+            "and does not separate virtual machines that share their host's SCSI initiator",
+            s, names);
     const char *subject =
         all->resources.count > 1 ? arena_printf(f->a, "%s: ", all->first.resource->name) : "";
 
