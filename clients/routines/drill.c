@@ -699,7 +699,7 @@ static struct setback check_group_passed_drill(const struct drill *d, uint32_t i
     bool is_copy = value_get(before, "set") != NULL && is_on_drill_node(d, before);
 
     if (d->resume.index == 0 || d->routine.halt.reason != NULL)
-        return (struct setback){"unfinished", NULL, ERROR_OPERATION_ABORTED};
+        return (struct setback){"unfinished", d->clients[i].fault.text, ERROR_OPERATION_ABORTED};
     if (client_has_intervened(d, i, now))
         return failure != NULL
                    ? (struct setback){"resource-failed", failure, ERROR_RESOURCE_FAILED}

@@ -81,3 +81,12 @@ def test_a_firewall_on_the_standby_fails(nodes):
         nodes[1].sh("nft delete table inet host")
     assert shop["text"] == (f"on n2, TCP port 8080 at {ADDRESS} did not answer n1: a firewall "
                             "probably blocks it")
+
+
+def test_data_on_the_owners_own_disk_fails(nodes):
+    for node in nodes:
+        node.write("/etc/shop", "/var/lib/shop/rows holds")
+    nodes[0].sh("holdfast group restart shop")
+    done = nodes[0].machine.try_run(*"holdfast cluster drill n1 --yes --settle 0".split())
+    assert done.returncode == 1 and "/var/lib/shop" in done.stdout, done
+    assert nodes[0].wait("group", "shop", "Online")["owner"] == "n1"
