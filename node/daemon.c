@@ -151,22 +151,23 @@ static void open_core(struct daemon *d)
     d->self_report = self_report_open(&d->loop, d->replica, d->peers, d->self);
     members_set_reports(d->members, d->self_report);
     d->guest_gate = guest_gate_open(&d->loop, d->config, d->replica, d->self);
-    d->coverage = coverage_new();
+    d->check_record = check_record_new(d->self);
     const struct standby_config checks = {.loop = &d->loop,
                                           .file = d->config,
                                           .replica = d->replica,
                                           .relay = d->relay,
                                           .peers = d->peers,
                                           .self = d->self,
-                                          .coverage = d->coverage,
+                                          .record = d->check_record,
+                                          .executor = d->executor,
                                           .recorder = d->recorder};
     d->standby = standby_open(&checks);
     d->probes = probes_open(&checks, d->standby, d->executor);
     d->start_check = start_check_open(&checks, d->standby, d->executor);
-    d->boot_stops = boot_stops_open(&checks, d->standby);
-    d->move_checker = move_checker_open(&checks, d->standby);
+    d->boot_stops = boot_stops_open(&checks);
+    d->move_checker = move_checker_open(&checks);
     d->guest_tasks = guest_tasks_open(&checks);
-    d->guest_syncs = sync_schedule_open(&checks, d->standby, d->guest_tasks);
+    d->guest_syncs = sync_schedule_open(&checks, d->guest_tasks);
     d->tracker = tracker_open(
         &(struct tracker_config){&d->loop, d->config->monitor, d->replica, d->relay, d->self});
     d->resets = resets_open(&(struct resets_config){&d->loop, d->config->data_dir, d->replica,
@@ -445,7 +446,7 @@ static void free_all(struct daemon *d)
     log_keeper_free(d->log_keeper);
     executor_free(d->executor);
     recorder_free(d->recorder);
-    coverage_free(d->coverage);
+    check_record_free(d->check_record);
     relay_free(d->relay);
     rollback_free(d->rollback);
     generation_store_close(d->generation_store);

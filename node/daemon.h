@@ -98,7 +98,7 @@ struct daemon {
     struct self_report *self_report;
     struct resets *resets;
     struct hangs *hangs;
-    struct coverage *coverage;
+    struct check_record *check_record;
     struct standby *standby;
     struct probes *probes;
     struct start_check *start_check;

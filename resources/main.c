@@ -23,7 +23,6 @@
 #include "resources/inspect/usage.h"
 #include "resources/monitor/host.h"
 #include "resources/monitor/link/monitor_files.h"
-#include "resources/os/file_hashes.h"
 #include "resources/os/process_setup.h"
 #include "resources/os/realtime.h"
 #include "resources/os/secret_files.h"
@@ -251,8 +250,6 @@ int main(int argc, char **argv)
 
     if (argc == 2 && strcmp(argv[1], "could-start") == 0)
         return process_could_start();
-    if (argc == 2 && strcmp(argv[1], "hash-files") == 0)
-        return file_hashes_main();
     if (argc == 2 && strcmp(argv[1], "describe-files") == 0) /* monitor_age.c looks for it. */
         return describe_files_main();
     if (argc == 2 && strcmp(argv[1], "compare-files") == 0)

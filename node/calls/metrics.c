@@ -10,6 +10,7 @@
 #include "node/calls/handlers.h"
 #include "node/calls/list.h"
 #include "node/calls/server/server.h"
+#include "node/checks/evidence.h"
 #include "node/checks/standby.h"
 #include "node/host/config/config.h"
 #include "node/peers/datagrams_serve.h"
@@ -105,7 +106,7 @@ static void write_node_metrics(const struct api *a, const struct view *v, bool c
     view_tiebreaker(v, s);
     write_health_warning_counts(v, current, s);
     sink_str(s, "check_ages_ms");
-    evidence_write_ages(evidence_of(standby_evidence(v->standby), v->self), clock_boot_ms(), s);
+    evidence_write_ages(standby_record(v->standby), v->self, s);
     metrics_write_node(a->config.metrics, s);
 }
 

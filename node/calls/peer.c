@@ -14,6 +14,8 @@
 #include "consensus/storage/epoch.h"
 #include "node/calls/handlers.h"
 #include "node/calls/server/server.h"
+#include "node/checks/files/describer.h"
+#include "node/checks/firewall.h"
 #include "node/checks/standby.h"
 #include "node/host/identity/key_list.h"
 #include "node/host/identity/keyring.h"
@@ -428,9 +430,14 @@ void hear_majority_ends(const struct request *r)
     r->api->config.majority_ends(r->caller->node_id, r->api->config.data);
 }
 
-void serve_comparison(const struct request *r)
+void serve_firewall(const struct request *r)
 {
-    standby_serve_comparison(r->api->config.standby, r->caller->node_id, r->params, r->rpc);
+    firewall_serve(r->api->config.standby, r->caller->node_id, r->params, r->rpc);
+}
+
+void serve_config_test(const struct request *r)
+{
+    standby_serve_config_test(r->api->config.standby, r->params, r->rpc);
 }
 
 void serve_move_check(const struct request *r)
@@ -445,7 +452,7 @@ void serve_running_xml(const struct request *r)
 
 void serve_specification(const struct request *r)
 {
-    standby_serve_specification(r->api->config.standby, r->params, r->rpc);
+    describer_serve(r->api->config.standby, r->params, r->rpc);
 }
 
 void serve_clock(const struct request *r)

@@ -27,8 +27,8 @@ static void write_question(const struct api *a, const char *name, struct sink *s
 
 static void write_own_checks(const struct api *a, const struct value *question, struct sink *s)
 {
-    readiness_write_own(standby_coverage(a->config.standby),
-                        config_requests_watchdog(a->config.file), question, s);
+    readiness_write_own(standby_record(a->config.standby), config_requests_watchdog(a->config.file),
+                        question, s);
 }
 
 static void write_readiness(const struct api *a, const struct ask_all_result *all, struct sink *s)

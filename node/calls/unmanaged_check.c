@@ -189,9 +189,10 @@ bool unmanaged_search_before_call(const struct request *r, const struct command 
 {
     const struct api_config *config = &r->api->config;
     const struct cluster *c = replica_cluster(config->replica);
-    const struct check_results *periodic = standby_unmanaged_services(config->standby);
+    const struct check_results *periodic =
+        check_record_list(standby_record(config->standby), CHECK_UNMANAGED);
 
-    if (periodic == NULL || r->api->closing)
+    if (config->standby == NULL || r->api->closing)
         return false;
     struct scope s = resources_of_command(c, cmd);
     struct search_order order = {.peers = config->peers,
@@ -219,7 +220,8 @@ static void reply_to_peer(const struct check_results *found, void *data)
 {
     struct message result;
 
-    unmanaged_write(found, found->count > 0 ? found->items[0].node : 0, message_begin_map(&result));
+    check_results_write(found, found->count > 0 ? found->items[0].node : 0, "unmanaged",
+                        message_begin_map(&result));
     message_reply(data, &result);
 }
 

@@ -31,6 +31,7 @@
 #include "node/calls/validate/root_warning.h"
 #include "node/calls/whatif_private.h"
 #include "node/calls/whatif_types.h"
+#include "node/checks/evidence.h"
 #include "node/checks/standby.h"
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
@@ -280,7 +281,7 @@ static void start_simulation(const struct root_inputs *examined, void *data)
     w->outdated = !quorum_is_present(&v);
     /* Other steps may change the very property for which a node lacks something. */
     if (w->down != 0 || only_moves_groups(w))
-        w->lacks = standby_predicted_faults(a->config.standby);
+        w->lacks = evidence_predict_faults(standby_record(v.standby), v.cluster);
     reservations_collect(v.cluster, v.standby, &w->reservations);
     state_copy_take_snapshot(&w->state, a->config.replica);
     if (uv_queue_work(a->config.loop, &w->work, whatif_simulate, played) != 0)

@@ -306,8 +306,7 @@ static bool reservation_concerns_group(const struct whatif *w, const struct rese
     const struct group_change *before = group_changes_find(&w->traces, g->id);
 
     return before != NULL && before->owner != g->owner &&
-           (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE) &&
-           one->node == (one->kind == RESERVATION_DATA ? before->owner : g->owner);
+           (g->state == GROUP_ONLINE || g->state == GROUP_PARTIAL_ONLINE) && one->node == g->owner;
 }
 
 static bool reservation_concerns_result(const struct whatif *w, const struct reservation *one)
@@ -437,7 +436,7 @@ static struct prediction make_dry_run_prediction(const struct whatif *w, const s
 
     p.how.commands_max = REHEARSAL_COMMANDS_MAX;
     if (w->down != 0) {
-        p.lacks = check_results_with_refused_starts(&w->lacks, copy);
+        p.lacks = evidence_add_refused_starts(&w->lacks, copy);
     } else {
         check_results_add_all(&p.lacks, &w->lacks);
         check_results_sort(&p.lacks);

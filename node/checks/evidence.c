@@ -1,211 +1,144 @@
 #include "node/checks/evidence.h"
 
-#include <stdlib.h>
-#include <string.h>
+#include "base/clock.h"
+#include "base/digest.h"
 
-#include "base/memory.h"
-
-enum { FAULTS_MAX = 3 * NODES_MAX, TEXT_BYTES_MAX = 2048 };
-
-const char *evidence_topic_name(enum evidence_topic topic)
+static bool node_survives(const struct cluster *c, uint64_t id, uint32_t lost)
 {
-    static const char *const names[EVIDENCE_TOPIC_COUNT] = {[EVIDENCE_CONNECTIONS] = "connections",
-                                                            [EVIDENCE_FENCING] = "fencing",
-                                                            [EVIDENCE_MACHINE] = "machine",
-                                                            [EVIDENCE_RESOURCES] = "resources"};
+    const struct node *n = cluster_node(c, (uint32_t)id);
 
-    return names[topic];
+    return n != nullptr && n->id != lost && n->state != NODE_DOWN;
 }
 
-/* ------------------------------------------------------------------- one node */
-
-void evidence_add_fault(struct node_evidence *e, enum evidence_topic topic, uint32_t about,
-                        bool has_fallback, const char *text)
+const struct check_result *evidence_find_fault(const struct check_record *rec, enum check_id check,
+                                               uint32_t by, uint32_t about)
 {
-    if (e->fault_count == FAULTS_MAX || evidence_find_fault(e, topic, about) != NULL)
-        return;
-    e->faults = xrealloc(e->faults, (e->fault_count + 1) * sizeof *e->faults);
-    e->faults[e->fault_count++] =
-        (struct evidence_fault){topic, about, has_fallback, xstrdup(text)};
+    const struct check_result *found = check_results_find(check_record_list(rec, check), by, about);
+
+    return found != nullptr && result_is_fault(found->kind) ? found : nullptr;
 }
 
-const struct evidence_fault *evidence_find_fault(const struct node_evidence *e,
-                                                 enum evidence_topic topic, uint32_t about)
+const struct check_result *evidence_against_election(const struct check_record *rec,
+                                                     const struct cluster *c, uint32_t lost)
 {
-    for (unsigned i = 0; e != NULL && i < e->fault_count; i++)
-        if (e->faults[i].topic == topic && e->faults[i].about == about)
-            return &e->faults[i];
-    return NULL;
+    RESULTS_EACH (result, check_record_list(rec, CHECK_CONNECTIONS))
+        if (result_is_fault(result->kind) && node_survives(c, result->node, lost) &&
+            node_survives(c, result->resource, lost))
+            return result;
+    return nullptr;
 }
 
-static bool has_faults_of(const struct node_evidence *e, enum evidence_topic topic,
-                          const struct node_evidence *of)
+/* A node that has not tested the devices counts neither way. */
+enum fencing_outlook evidence_on_fencing(const struct check_record *rec, const struct cluster *c,
+                                         uint32_t target, const struct check_result **ret_fault)
 {
-    for (unsigned i = 0; i < of->fault_count; i++) {
-        const struct evidence_fault *f = &of->faults[i],
-                                    *own = evidence_find_fault(e, topic, f->about);
-
-        if (f->topic == topic && (own == NULL || own->has_fallback != f->has_fallback ||
-                                  strcmp(own->text, f->text) != 0))
-            return false;
-    }
-    return true;
-}
-
-bool evidence_replace_topic(struct node_evidence *e, enum evidence_topic topic,
-                            const struct node_evidence *from)
-{
-    bool was_complete = e->checked_ms[topic] != 0;
-    unsigned kept = 0;
-    bool has_other_gaps = topic == EVIDENCE_RESOURCES && gaps_have_changed(&e->gaps, &from->gaps);
-
-    e->checked_ms[topic] = from->checked_ms[topic];
-    if (topic == EVIDENCE_RESOURCES)
-        e->gaps = from->gaps;
-    if (has_faults_of(e, topic, from) && has_faults_of(from, topic, e))
-        return has_other_gaps || was_complete != (from->checked_ms[topic] != 0);
-    for (unsigned i = 0; i < e->fault_count; i++) {
-        if (e->faults[i].topic == topic)
-            free(e->faults[i].text);
-        else
-            e->faults[kept++] = e->faults[i];
-    }
-    e->fault_count = kept;
-    for (unsigned i = 0; i < from->fault_count; i++)
-        if (from->faults[i].topic == topic)
-            evidence_add_fault(e, topic, from->faults[i].about, from->faults[i].has_fallback,
-                               from->faults[i].text);
-    return true;
-}
-
-void evidence_release(struct node_evidence *e)
-{
-    for (unsigned i = 0; i < e->fault_count; i++)
-        free(e->faults[i].text);
-    free(e->faults);
-    *e = (struct node_evidence){0};
-}
-
-void evidence_write_ages(const struct node_evidence *e, uint64_t now_ms, struct sink *s)
-{
-    sink_map(s, EVIDENCE_TOPIC_COUNT);
-    for (enum evidence_topic topic = 0; topic < EVIDENCE_TOPIC_COUNT; topic++) {
-        sink_str(s, evidence_topic_name(topic));
-        if (e == NULL || e->checked_ms[topic] == 0)
-            sink_nil(s);
-        else
-            sink_uint(s, now_ms > e->checked_ms[topic] ? now_ms - e->checked_ms[topic] : 0);
-    }
-}
-
-void evidence_write(const struct node_evidence *e, uint64_t now_ms, struct sink *s)
-{
-    sink_kv_map(s, "evidence", 2 + e->gaps.is_reported);
-    if (e->gaps.is_reported)
-        gaps_write(&e->gaps, s);
-    sink_str(s, "ages_ms");
-    evidence_write_ages(e, now_ms, s);
-    sink_kv_array(s, "faults", e->fault_count);
-    for (unsigned i = 0; i < e->fault_count; i++) {
-        sink_map(s, 4);
-        sink_kv_uint(s, "topic", e->faults[i].topic);
-        sink_kv_uint(s, "about", e->faults[i].about);
-        sink_kv_bool(s, "has_fallback", e->faults[i].has_fallback);
-        sink_kv_str(s, "text", e->faults[i].text);
-    }
-}
-
-void evidence_read(struct node_evidence *e, uint32_t id, const struct value *map, uint64_t now_ms)
-{
-    const struct value *given = value_get(map, "evidence");
-    const char *text;
-    uint64_t age_ms;
-
-    evidence_release(e);
-    e->node = id;
-    e->gaps = gaps_read(given);
-    for (enum evidence_topic topic = 0; topic < EVIDENCE_TOPIC_COUNT; topic++)
-        if (value_get_uint(value_get(given, "ages_ms"), evidence_topic_name(topic), &age_ms))
-            e->checked_ms[topic] = age_ms < now_ms ? now_ms - age_ms : 1;
-    VALUE_EACH (item, value_get(given, "faults"))
-        if (value_number(item, "topic") < EVIDENCE_TOPIC_COUNT &&
-            value_get_str(item, "text", TEXT_BYTES_MAX, &text))
-            evidence_add_fault(e, (enum evidence_topic)value_number(item, "topic"),
-                               (uint32_t)value_number(item, "about"),
-                               value_is_true(item, "has_fallback"), text);
-}
-
-/* ------------------------------------------------------------------ all nodes */
-
-const struct node_evidence *evidence_of(const struct evidence *all, uint32_t node)
-{
-    for (unsigned i = 0; all != NULL && i <= NODES_MAX; i++)
-        if (all->nodes[i].node == node)
-            return &all->nodes[i];
-    return NULL;
-}
-
-/* Get the evidence of `n` if that node would survive the loss of `lost`. */
-static const struct node_evidence *evidence_of_survivor(const struct evidence *all,
-                                                        const struct node *n, uint32_t lost)
-{
-    return n->id != lost && n->state != NODE_DOWN ? evidence_of(all, n->id) : NULL;
-}
-
-struct fault_report evidence_against_election(const struct evidence *all, const struct cluster *c,
-                                              uint32_t lost)
-{
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
-        const struct node_evidence *e = evidence_of_survivor(all, n, lost);
-
-        for (unsigned i = 0; e != NULL && i < e->fault_count; i++) {
-            const struct node *to = cluster_node(c, e->faults[i].about);
-
-            if (e->faults[i].topic == EVIDENCE_CONNECTIONS && to != NULL && to->id != lost &&
-                to->state != NODE_DOWN)
-                return (struct fault_report){&e->faults[i], n, e->checked_ms[EVIDENCE_CONNECTIONS]};
-        }
-    }
-    return (struct fault_report){0};
-}
-
-/* A node that has not tested the devices lists a fault with an empty text, since it must count
- * neither way. */
-enum fencing_outlook evidence_on_fencing(const struct evidence *all, const struct cluster *c,
-                                         uint32_t target, struct fault_report *ret)
-{
+    const struct check_result *worst = nullptr;
     bool some_pass = false, some_can = false;
 
-    *ret = (struct fault_report){0};
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
-        const struct node_evidence *e = evidence_of_survivor(all, n, target);
-        const struct evidence_fault *f = evidence_find_fault(e, EVIDENCE_FENCING, target);
-
-        if (f == NULL) {
-            some_pass |= e != NULL && (e->checked_ms[EVIDENCE_FENCING] != 0 || e->fault_count > 0);
-        } else if (f->text[0] != '\0') {
-            some_can |= f->has_fallback;
-            if (ret->fault == NULL || (ret->fault->has_fallback && !f->has_fallback))
-                *ret = (struct fault_report){f, n, e->checked_ms[EVIDENCE_FENCING]};
-        }
+    RESULTS_EACH (result, check_record_list(rec, CHECK_FENCING)) {
+        if (result->resource != target || !node_survives(c, result->node, target))
+            continue;
+        some_pass |= result->kind == RESULT_PASSED;
+        some_can |= result->kind == RESULT_HAS_FALLBACK;
+        if (result_is_fault(result->kind) && (worst == nullptr || result->kind < worst->kind))
+            worst = result;
     }
-    if (ret->fault == NULL)
+    *ret_fault = worst;
+    if (worst == nullptr)
         return FENCING_OUTLOOK_WORKS;
     if (some_pass)
         return FENCING_OUTLOOK_SOME_NODES;
     return some_can ? FENCING_OUTLOOK_FALLBACK : FENCING_OUTLOOK_FAILS;
 }
 
-const struct node *evidence_find_gap(const struct evidence *all, const struct cluster *c,
-                                     enum evidence_topic *ret_topic)
+const struct node *evidence_find_gap(const struct check_record *rec, const struct cluster *c,
+                                     enum check_id *ret_check)
 {
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
-        const struct node_evidence *e = evidence_of(all, n->id);
-
-        for (*ret_topic = 0; n->state != NODE_DOWN && *ret_topic < EVIDENCE_TOPIC_COUNT;
-             ++*ret_topic)
-            if (e == NULL || e->checked_ms[*ret_topic] == 0)
+    for (const struct node *n = nullptr; (n = cluster_next_node(c, n)) != nullptr;)
+        for (*ret_check = 0; n->state != NODE_DOWN && *ret_check <= CHECK_RESOURCES; ++*ret_check)
+            if (check_record_time_ms(rec, n->id, *ret_check) == 0)
                 return n;
+    return nullptr;
+}
+
+void evidence_write_ages(const struct check_record *rec, uint32_t node, struct sink *s)
+{
+    sink_map(s, CHECK_RESOURCES + 1);
+    for (enum check_id check = 0; check <= CHECK_RESOURCES; check++) {
+        uint64_t checked_ms = check_record_time_ms(rec, node, check);
+
+        sink_str(s, check_table[check].name);
+        if (checked_ms == 0)
+            sink_nil(s);
+        else
+            sink_uint(s, clock_boot_ms() - checked_ms);
     }
-    return NULL;
+}
+
+static void add_faults_of_loss(const struct check_record *rec, const struct cluster *c,
+                               const struct node *n, struct check_results *l)
+{
+    const struct check_result *cut = evidence_against_election(rec, c, n->id), *fencing;
+    [[gnu::cleanup(arena_release)]] struct arena a = {};
+
+    if (cut != nullptr)
+        check_results_add(l, n->id, LOSS_CUT_OFF,
+                          arena_printf(&a, "%s cannot open new connections to %s",
+                                       cluster_node_name(c, cut->node),
+                                       cluster_node_name(c, (uint32_t)cut->resource)));
+    if (evidence_on_fencing(rec, c, n->id, &fencing) == FENCING_OUTLOOK_FAILS)
+        check_results_add(l, n->id, LOSS_UNFENCED, fencing->text);
+}
+
+struct check_results evidence_predict_faults(const struct check_record *rec,
+                                             const struct cluster *c)
+{
+    struct check_results all = {};
+
+    RESULTS_EACH (defect, check_record_defects(rec))
+        if (result_spoils_takeover(defect->kind) && defect->kind != RESULT_UNUSABLE)
+            check_results_append(&all, defect);
+    for (const struct node *n = nullptr; (n = cluster_next_node(c, n)) != nullptr;)
+        add_faults_of_loss(rec, c, n, &all);
+    check_results_sort(&all);
+    return all;
+}
+
+uint64_t evidence_digest_faults(const struct check_results *faults)
+{
+    uint64_t sum = 0;
+
+    RESULTS_EACH (fault, faults)
+        sum += digest_bytes((uint64_t[]){fault->node, fault->resource}, 2 * sizeof(uint64_t));
+    return sum;
+}
+
+static void add_refused_starts(struct check_results *l, const struct check_results *defects,
+                               const struct resource *r)
+{
+    for (unsigned i = 0; i < r->refused_count; i++) {
+        const struct check_result *known = check_results_find(defects, r->refused[i], r->id);
+
+        if (known == nullptr || !result_spoils_takeover(known->kind))
+            check_results_append(l,
+                                 &(struct check_result){
+                                     .node = r->refused[i],
+                                     .resource = r->id,
+                                     .check = CHECK_PREREQUISITES,
+                                     .kind = RESULT_CANNOT_START,
+                                     .text = "the resource's last start on that node was refused"});
+    }
+}
+
+struct check_results evidence_add_refused_starts(const struct check_results *defects,
+                                                 const struct cluster *c)
+{
+    struct check_results all = {};
+
+    check_results_add_all(&all, defects);
+    for (const struct group *g = nullptr; (g = cluster_next_group(c, g)) != nullptr;)
+        for (unsigned i = 0; i < g->resource_count; i++)
+            add_refused_starts(&all, defects, g->resources[i]);
+    check_results_sort(&all);
+    return all;
 }

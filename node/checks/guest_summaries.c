@@ -18,9 +18,9 @@
 #include "resources/os/subprocess.h"
 #include "resources/schema/types.h"
 
-enum { GUESTS_MAX = 500, TIMEOUT_MS = 10000 };
+enum { GUESTS_MAX = 500 };
 
-struct summaries_run {
+struct summaries_process {
     struct subprocess *process;
     struct bytes input, output;
     uint32_t self;
@@ -74,7 +74,7 @@ static unsigned write_input(const struct cluster *c, const struct node *self, bo
 
 static void on_process_exit(int end, void *data)
 {
-    struct summaries_run *run = data;
+    struct summaries_process *run = data;
     struct check_results found = {0};
 
     bytes_append(&run->output, "", 1);
@@ -95,12 +95,12 @@ static void on_process_exit(int end, void *data)
     free(run);
 }
 
-struct summaries_run *summaries_start(const struct standby_config *config, bool is_periodic,
-                                      summaries_done done, void *data)
+struct summaries_process *summaries_start(const struct standby_config *config, bool is_periodic,
+                                          summaries_done done, void *data)
 {
     const struct cluster *c = replica_cluster(config->replica);
     const struct node *self = cluster_node(c, config->self);
-    struct summaries_run *run = NULL;
+    struct summaries_process *run = NULL;
     struct bytes input = BYTES_INIT;
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const char *driver =
@@ -110,11 +110,12 @@ struct summaries_run *summaries_start(const struct standby_config *config, bool 
 
     if (driver != NULL) {
         run = xmalloc(sizeof *run);
-        *run = (struct summaries_run){.input = input, .self = self->id, .done = done, .data = data};
+        *run = (struct summaries_process){
+            .input = input, .self = self->id, .done = done, .data = data};
         const struct subprocess_plan plan = {
             .args = (char *[]){arena_strdup(&a, driver), (char[]){"summarize"}, NULL},
             .input = &run->input,
-            .timeout_ms = TIMEOUT_MS,
+            .timeout_ms = check_table[CHECK_GUESTS].limit_ms,
             .output = &run->output,
             .output_bytes_max = (size_t)GUESTS_MAX * GUEST_SUMMARY_BYTES_MAX,
             .done = on_process_exit,
@@ -127,37 +128,29 @@ struct summaries_run *summaries_start(const struct standby_config *config, bool 
     return run;
 }
 
-void summaries_kill(struct summaries_run *run)
+void summaries_kill(struct summaries_process *run)
 {
     subprocess_kill(run->process);
 }
 
-unsigned summaries_write(const struct check_results *summaries, uint32_t node, struct sink *s)
+static void kill_summaries(void *run)
 {
-    unsigned count = 0;
-
-    sink_kv_array_begin(s, "guests");
-    for (unsigned i = 0; i < summaries->count; i++) {
-        if (summaries->items[i].node != node)
-            continue;
-        sink_map(s, 2);
-        sink_kv_uint(s, "resource", summaries->items[i].resource);
-        sink_kv_str(s, "text", summaries->items[i].text);
-        count++;
-    }
-    sink_end(s);
-    return count;
+    summaries_kill(run);
 }
 
-void summaries_read(struct check_results *summaries, uint32_t node, const struct value *map)
+static void on_summarized(const struct check_results *summaries, bool is_whole, void *data)
 {
-    const struct value *list = value_array_or_empty(map, "guests");
-    const char *text;
+    if (is_whole || summaries->count > 0) /* A hung libvirtd has repaired nothing. */
+        check_job_record(data, CHECK_GUESTS, summaries);
+    check_job_finish(data);
+}
 
-    for (uint32_t i = 0; i < list->len && i < GUESTS_MAX; i++)
-        if (value_get_str(&list->items[i], "text", GUEST_SUMMARY_BYTES_MAX, &text))
-            check_results_add(summaries, node, value_number(&list->items[i], "resource"), text);
-    check_results_sort(summaries);
+void summaries_run(struct check_job *job, const struct resource *)
+{
+    job->kill = kill_summaries;
+    job->process = summaries_start(check_job_config(job), true, on_summarized, job);
+    if (job->process == NULL)
+        on_summarized(&(struct check_results){0}, true, job);
 }
 
 static bool scan_number(const char **at, uint64_t *ret)

@@ -6,22 +6,19 @@
 #ifndef HOLDFAST_NODE_CHECKS_GUEST_SUMMARIES_H
 #define HOLDFAST_NODE_CHECKS_GUEST_SUMMARIES_H
 
-#include "node/checks/standby.h"
+#include "node/checks/queue.h"
 #include "resources/driver/guest_summary.h"
 
-struct summaries_run;
+struct summaries_process;
 
 /* Start the process; NULL: there are no such guests. `done` is called once, later. `summaries`
  * lacks the guests that the run has not reached, and is valid during the call. */
 typedef void (*summaries_done)(const struct check_results *summaries, bool is_whole, void *data);
-struct summaries_run *summaries_start(const struct standby_config *config, bool is_periodic,
-                                      summaries_done done, void *data);
-void summaries_kill(struct summaries_run *run);
+struct summaries_process *summaries_start(const struct standby_config *config, bool is_periodic,
+                                          summaries_done done, void *data);
+void summaries_kill(struct summaries_process *run);
 
-/* Write the map entry `guests` with the summaries of `node`. Returns the number of items. */
-unsigned summaries_write(const struct check_results *summaries, uint32_t node, struct sink *s);
-/* Add the summaries that `node` has sent in the untrusted `map`. */
-void summaries_read(struct check_results *summaries, uint32_t node, const struct value *map);
+void summaries_run(struct check_job *job, const struct resource *); /* CHECK_GUESTS */
 
 /* The texts borrow from the list. */
 struct guest_summary {

@@ -8,6 +8,7 @@
 #include "groupmgr/state/placement/move_check.h"
 #include "net/housekeeping.h"
 #include "net/message.h"
+#include "node/checks/standby_check.h"
 #include "node/peers/inquiry.h"
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
@@ -17,7 +18,6 @@ enum { TICK_MS = 1000, POLL_MS = 100, DIAL_MS = 3000, REPORT_MS = 10000, LACK_BY
 
 struct move_checker {
     struct standby_config config;
-    const struct standby *standby;
     uv_timer_t timer;
     bool closing;
     struct asking *askings;
@@ -59,16 +59,20 @@ static const struct group *find_waiting_group(const struct asking *k)
                : NULL;
 }
 
-static bool lack_prevents_move(const char *lack, bool keeps_memory)
+static bool defect_prevents_move(enum result_kind kind, bool keeps_memory)
 {
-    return lack != NULL && lack[0] != '\0' &&
-           (lack_is_about_running_guest(lack) ? keeps_memory : !lack_may_allow_start(lack));
+    return kind == RESULT_CANNOT_START || (kind == RESULT_GUEST_MEMORY && keeps_memory);
 }
 
-static const char *find_known_lack(const struct asking *k, uint64_t resource)
+/* Get the periodic result of the target that would prevent the move; NULL: there is none. */
+static const struct check_result *find_known_lack(const struct asking *k, uint64_t resource,
+                                                  bool keeps_memory)
 {
-    return check_results_find_text(standby_missing_prerequisites(k->checker->standby), k->target,
-                                   resource);
+    RESULTS_EACH (defect, check_record_defects(k->checker->config.record))
+        if (defect->node == k->target && defect->resource == resource &&
+            defect_prevents_move(defect->kind, keeps_memory))
+            return defect;
+    return NULL;
 }
 
 static void record_lack(struct asking *k, const struct subject *s, const char *lack)
@@ -76,8 +80,7 @@ static void record_lack(struct asking *k, const struct subject *s, const char *l
     const struct cluster *c = state_of(k->checker);
     const struct resource *r = cluster_resource(c, s->resource);
 
-    if (k->reason == NULL && r != NULL && find_waiting_group(k) != NULL &&
-        lack_prevents_move(lack, s->keeps_memory))
+    if (k->reason == NULL && r != NULL && find_waiting_group(k) != NULL)
         k->reason = xasprintf(FORMAT_TARGET_UNFIT, r->name, cluster_node_name(c, k->target), lack);
 }
 
@@ -123,7 +126,7 @@ static void on_target_answer(const struct inquiry_answer *answer, void *data)
 
     s->is_answered =
         answer->code == 0 && value_get_str(answer->result, "lack", LACK_BYTES_MAX, &lack);
-    if (s->is_answered)
+    if (s->is_answered && defect_prevents_move(standby_answer_kind(lack), s->keeps_memory))
         record_lack(k, s, lack);
     inquiry_poll_soon(&k->inquiry);
 }
@@ -148,8 +151,10 @@ static void report_result(void *data)
     if (g == NULL)
         return;
     for (const struct subject *s = k->subjects; s < k->subjects + k->count; s++) {
-        if (!s->is_answered)
-            record_lack(k, s, find_known_lack(k, s->resource));
+        const struct check_result *known = find_known_lack(k, s->resource, s->keeps_memory);
+
+        if (!s->is_answered && known != NULL)
+            record_lack(k, s, known->text);
         is_whole &= s->is_answered;
     }
     if (!is_whole && k->reason == NULL)
@@ -185,7 +190,7 @@ static void list_subjects(struct asking *k, const struct group *g)
     k->subjects = xcalloc(count + 1, sizeof *k->subjects);
     for (unsigned i = 0; i < count; i++)
         if (resource_needs_move_check(moving[i]) ||
-            lack_prevents_move(find_known_lack(k, moving[i]->id), false))
+            find_known_lack(k, moving[i]->id, false) != NULL)
             k->subjects[k->count++] = (struct subject){
                 .resource = moving[i]->id, .keeps_memory = guest_move_keeps_memory(moving[i], g)};
     free(moving);
@@ -254,12 +259,11 @@ static void on_tick(uv_timer_t *timer)
     move_checker_on_state_change(timer->data);
 }
 
-struct move_checker *move_checker_open(const struct standby_config *config,
-                                       const struct standby *standby)
+struct move_checker *move_checker_open(const struct standby_config *config)
 {
     struct move_checker *m = xmalloc(sizeof *m);
 
-    *m = (struct move_checker){.config = *config, .standby = standby};
+    *m = (struct move_checker){.config = *config};
     uv_timer_init(config->loop, &m->timer);
     m->timer.data = m;
     housekeeping_schedule(&m->timer, on_tick, TICK_MS);

@@ -17,9 +17,7 @@ enum { MOVE_CHECK_MS_MAX = 30000 };
 
 struct move_checker;
 
-/* `standby` is borrowed, and may be NULL. */
-struct move_checker *move_checker_open(const struct standby_config *config,
-                                       const struct standby *standby);
+struct move_checker *move_checker_open(const struct standby_config *config);
 void move_checker_on_state_change(struct move_checker *m);
 void move_checker_close(struct move_checker *m);
 void move_checker_free(struct move_checker *m); /* Call after the event loop has exited. */

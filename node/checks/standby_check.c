@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/disk_guard.h"
+#include "base/format/scan.h"
 #include "base/memory.h"
 #include "base/secret.h"
 #include "base/text.h"
@@ -17,7 +18,6 @@
 #include "groupmgr/state/resources/sets.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
-#include "node/checks/files/comparer.h"
 #include "node/checks/standby_private.h"
 #include "node/host/config/config.h"
 #include "node/peers/peers.h"
@@ -31,7 +31,6 @@
 #include "resources/driver/handler/driven.h"
 #include "resources/driver/handler/driver_program.h"
 #include "resources/driver/standby_question.h"
-#include "resources/driver/standby_service.h"
 #include "resources/os/foreign_text.h"
 #include "resources/os/subprocess.h"
 #include "resources/schema/copy.h"
@@ -53,7 +52,8 @@ struct standby_check {
     uint64_t resource;
     uint32_t guest_owner; /* The node to ask for the running guest; 0: no second check is due. */
     bool has_missed_guest;
-    char *observations; /* Owned; set when the process has exited. */
+    uint64_t config_test;
+    char config_failure[LACK_BYTES_MAX + 1];
     standby_check_done done;
     void *data;
 };
@@ -232,8 +232,7 @@ static void write_thorough_check_input(const struct resource *r, uint32_t self, 
 }
 
 static void write_check_input(const struct cluster *c, const struct resource *r,
-                              enum standby_depth depth, uint32_t self, bool is_observed,
-                              struct sink *s)
+                              enum standby_depth depth, uint32_t self, struct sink *s)
 {
     const struct disk_order disk = disk_settings_for_next_start(r);
     bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_DEEP || depth == STANDBY_PROBE;
@@ -259,12 +258,12 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
         sink_kv_str(s, "definition", held_guest_newest(resource_held_guest(r))->xml);
     if (is_thorough)
         write_thorough_check_input(r, self, &a, s);
-    sink_kv_bool(s, "runs_here", depth == STANDBY_OBSERVE || resource_is_active_on_node(r, self));
-    sink_kv_bool(s, "observed", is_observed);
+    sink_kv_bool(s, "runs_here",
+                 depth == STANDBY_CONFIG_TEST || resource_is_active_on_node(r, self));
     sink_kv_bool(s, "is_copy", r->original != NULL);
     sink_kv_bool(s, "may_start_at_boot", copy_may_start_at_boot(r));
     sink_kv_bool(s, "periodic", depth == STANDBY_DEEP);
-    sink_kv_bool(s, "observe", depth == STANDBY_DEEP || depth == STANDBY_OBSERVE);
+    sink_kv_bool(s, "observe", depth == STANDBY_DEEP || depth == STANDBY_CONFIG_TEST);
     sink_kv_bool(s, "before_move", depth == STANDBY_BEFORE_START || depth == STANDBY_BEFORE_RESUME);
     if (depth == STANDBY_RUNNING_XML)
         sink_kv_str(s, "task", "running-xml");
@@ -273,13 +272,7 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
 
 void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s)
 {
-    write_check_input(c, r, STANDBY_REGULAR, 0, false, s);
-}
-
-static bool is_compared_with_owner(const struct standby_config *config, const struct resource *r)
-{
-    return config->comparer != NULL && !resource_is_active_on_node(r, config->self) &&
-           comparer_is_complete(config->comparer, r->id);
+    write_check_input(c, r, STANDBY_REGULAR, 0, s);
 }
 
 static void write_pairs(const struct value *map, struct sink *s)
@@ -309,7 +302,7 @@ const struct value *standby_check_input(const struct standby_config *config,
     struct message question, input;
 
     write_check_input(replica_cluster(config->replica), r, depth, config->self,
-                      is_compared_with_owner(config, r), message_begin(&question));
+                      message_begin(&question));
     const struct value *v = message_to_value(&question, a);
 
     write_input_with_node_settings(config->file, v != NULL ? v : &(struct value){.type = VALUE_MAP},
@@ -338,17 +331,32 @@ static void copy_sanitized_line(char to[LACK_BYTES_MAX + 1], const char *from)
     foreign_text_sanitize(to, LACK_BYTES_MAX + 1);
 }
 
-static char *skip_observations(char *output)
+/* Read the line about the configuration test, if there is one, and return the rest. */
+static char *read_config_test(struct standby_check *k)
 {
-    while (text_starts_with(output, STANDBY_SEEN) && strchr(output, '\n') != NULL)
-        output = strchr(output, '\n') + 1;
-    return output;
+    const char *at = k->output;
+
+    if (!scan_text(&at, CONFIG_TEST_LINE) || strchr(at, '\n') == NULL)
+        return k->output;
+    if (scan_u64(&at, &k->config_test) && scan_text(&at, " "))
+        copy_sanitized_line(k->config_failure, at);
+    return strchr(k->output, '\n') + 1;
 }
 
 /* Return whether `lack` is a missing prerequisite. "WORD=..." is just a warning. */
 static bool is_missing_prerequisite(const char *lack)
 {
     return lack[0] != '\0' && lack[strcspn(lack, " =")] != '=';
+}
+
+enum result_kind standby_answer_kind(const char *lack)
+{
+    if (!is_missing_prerequisite(lack))
+        return RESULT_PASSED;
+    if (text_starts_with(lack, STANDBY_NOT_USABLE))
+        return RESULT_UNUSABLE;
+    return text_starts_with(lack, STANDBY_RUNNING_GUEST) ? RESULT_GUEST_MEMORY
+                                                         : RESULT_CANNOT_START;
 }
 
 static void finish_check(struct standby_check *k, const char *lack, struct disk_report disk)
@@ -361,7 +369,6 @@ static void finish_check(struct standby_check *k, const char *lack, struct disk_
     disk.why = why;
     k->done(lack, &disk, k->data);
     bytes_release(&k->question);
-    free(k->observations);
     free(k->output);
     free(k);
 }
@@ -374,15 +381,15 @@ static void run_program(struct standby_check *k, const struct value *question,
     const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
     char *program = arena_printf(&a, "%s", driver != NULL ? driver : k->config.file->monitor);
     bool is_take_over = value_is_str(value_get(question, "task"), STANDBY_TASK_TAKE_OVER);
-    const struct subprocess_plan plan = {.args = (char *[]){program, (char[]){"could-start"}, NULL},
-                                         .input = &k->question,
-                                         .timeout_ms = value_is_true(question, "probe")
-                                                           ? PROBE_MS_MAX
-                                                       : is_take_over ? STANDBY_TAKE_OVER_MS
-                                                                      : DRIVER_SILENCE_MS,
-                                         .printed = on_check_output,
-                                         .done = on_exit,
-                                         .data = k};
+    const struct subprocess_plan plan = {
+        .args = (char *[]){program, (char[]){"could-start"}, NULL},
+        .input = &k->question,
+        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX
+                      : is_take_over                   ? STANDBY_TAKE_OVER_MS
+                                                       : check_table[CHECK_PREREQUISITES].limit_ms,
+        .printed = on_check_output,
+        .done = on_exit,
+        .data = k};
 
     free(k->output);
     k->len = 0;
@@ -408,9 +415,9 @@ static void on_guest_check_exit(int end, void *data)
         finish_without_guest(k);
         return;
     }
-    copy_sanitized_line(lack, skip_observations(k->output));
+    copy_sanitized_line(lack, read_config_test(k));
     if (is_missing_prerequisite(lack)) {
-        char *whole = xasprintf(LACK_RUNNING_GUEST "%s", lack);
+        char *whole = xasprintf(STANDBY_RUNNING_GUEST "%s", lack);
 
         memset(k->lack, 0, sizeof k->lack);
         copy_sanitized_line(k->lack, whole);
@@ -471,10 +478,9 @@ static void on_check_exit(int end, void *data)
 {
     struct standby_check *k = data;
     struct disk_report disk = {0};
-    char *answer = skip_observations(k->output);
+    char *answer = read_config_test(k);
 
     k->process = NULL;
-    k->observations = xstrndup(k->output, (size_t)(answer - k->output));
     if (end == 0)
         copy_sanitized_line(k->lack, standby_parse_disk_prediction(answer, &disk));
     if (end == 0 && k->guest_owner != 0 && !is_missing_prerequisite(k->lack))
@@ -500,9 +506,11 @@ const char *standby_check_output(const struct standby_check *k)
     return k->output;
 }
 
-const char *standby_check_observations(const struct standby_check *k)
+enum config_test_outcome standby_check_config_test(const struct standby_check *k,
+                                                   const char **ret_failure)
 {
-    return k->observations;
+    *ret_failure = k->config_failure;
+    return k->config_test < CONFIG_TEST_OUTCOME_COUNT ? (unsigned)k->config_test : CONFIG_TEST_NONE;
 }
 
 bool must_block_manual_unit_start(const struct resource *r, uint32_t node)
@@ -540,8 +548,7 @@ struct standby_check *standby_check_start(const struct standby_config *config,
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
     struct message m;
 
-    write_check_input(replica_cluster(config->replica), r, depth, config->self,
-                      is_compared_with_owner(config, r), message_begin(&m));
+    write_check_input(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
     const struct value *question = message_to_value(&m, &a);
     struct standby_check *k =
         standby_check_start_with_input(config, question != NULL ? question : &empty, done, data);

@@ -3,13 +3,26 @@
 #define HOLDFAST_NODE_CHECKS_STANDBY_CHECK_H
 
 #include "groupmgr/state/placement/groups_together.h"
+#include "groupmgr/state/resources/alternatives.h"
 #include "node/checks/standby.h"
+#include "resources/driver/standby_config_test.h"
 #include "resources/schema/types.h"
+
+/* The words before the answer of the second check of a running guest. */
+#define STANDBY_RUNNING_GUEST "the guest could not keep its memory there: "
 
 struct standby_check;
 /* Receives a readiness check's result. `lack` is "" if the resource could start, NULL if the check
  * itself failed, or else the missing prerequisite, which then replaces the prediction in `disk`. */
 typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
+/* Get the kind of result that such an answer is. A mere warning, "WORD=...", has passed. */
+enum result_kind standby_answer_kind(const char *lack);
+
+static inline bool node_may_run_resource(const struct node *n, const struct resource *r)
+{
+    return !n->witness && group_is_allowed_on(r->group, n) && !resource_is_unused_on(r, n);
+}
+
 /* Return whether the type of `r` has prerequisites beyond being installed on the node. */
 static inline bool standby_check_applies(const struct resource *r)
 {
@@ -46,11 +59,10 @@ enum standby_depth {
     /* A deeper check, whose result may be a mere warning (resources/driver/standby_question.h).
      * Only callers with full access may see that result. */
     STANDBY_THOROUGH,
-    STANDBY_DEEP,    /* Like STANDBY_THOROUGH, but the result has no output of the service. */
-    STANDBY_STRICT,  /* Like STANDBY_REGULAR, but ignores resource_depends_on_program(). */
-    STANDBY_PROBE,   /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
-    STANDBY_OBSERVE, /* On the owner: like STANDBY_REGULAR, with the observations of a deep check.
-                      */
+    STANDBY_DEEP,        /* Like STANDBY_THOROUGH, but the result has no output of the service. */
+    STANDBY_STRICT,      /* Like STANDBY_REGULAR, but ignores resource_depends_on_program(). */
+    STANDBY_PROBE,       /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
+    STANDBY_CONFIG_TEST, /* On the owner: like STANDBY_REGULAR, with the configuration test. */
     /* Like STANDBY_REGULAR, but a move waits for the result, and would boot or resume a guest. */
     STANDBY_BEFORE_START,
     STANDBY_BEFORE_RESUME,
@@ -64,7 +76,7 @@ const struct value *standby_check_input(const struct standby_config *config,
  *
  * If a guest could boot here, but runs elsewhere and would keep its memory in a move, a second
  * check follows with the XML that its owner gives. A fault of that one begins with
- * LACK_RUNNING_GUEST. */
+ * STANDBY_RUNNING_GUEST. */
 struct standby_check *standby_check_start(const struct standby_config *config,
                                           const struct resource *r, enum standby_depth depth,
                                           standby_check_done done, void *data);
@@ -72,8 +84,9 @@ struct standby_check *standby_check_start(const struct standby_config *config,
 struct standby_check *standby_check_start_with_input(const struct standby_config *config,
                                                      const struct value *question,
                                                      standby_check_done done, void *data);
-/* Get the lines of resources/driver/standby_service.h that a check has printed. Only for `done`. */
-const char *standby_check_observations(const struct standby_check *k);
+/* Get the outcome of the configuration test, and the clause for its failure. Only for `done`. */
+enum config_test_outcome standby_check_config_test(const struct standby_check *k,
+                                                   const char **ret_failure);
 /* Get all that the check has printed, which may be no valid UTF-8. Only for `done`. */
 const char *standby_check_output(const struct standby_check *k);
 /* Return whether that second check was due, and has given no result. Only for `done`. */

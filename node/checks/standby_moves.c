@@ -1,5 +1,4 @@
-/* Answers the two calls that let a node check whether a running guest could move to it:
- * peer.move_check on that node, and peer.running_xml on the guest's owner. */
+/* Answers the calls of node/checks/standby.h, by which one node has another run a check. */
 #include <stdlib.h>
 #include <utlist.h>
 
@@ -115,6 +114,29 @@ void standby_serve_running_xml(struct standby *s, const struct value *params,
         rpc_reply_error(request, ERROR_RESOURCE_NOT_ONLINE, NULL);
     else
         start_served_check(s, request, r, STANDBY_RUNNING_XML, on_running_xml_printed);
+}
+
+/* A test that gets as far as writing has not failed. */
+static void on_configuration_tested(const char *lack, const struct disk_report *, void *data)
+{
+    struct served_check *k = data;
+    enum config_test_outcome test = standby_check_config_test(k->check, &(const char *){NULL});
+    const char *outcome =
+        test == CONFIG_TEST_PASSED || test == CONFIG_TEST_WRITES ? "passed" : "not-passed";
+
+    finish_served_check(k, "outcome", lack != NULL ? outcome : NULL);
+}
+
+void standby_serve_config_test(struct standby *s, const struct value *params,
+                               struct rpc_request *request)
+{
+    const struct resource *r = find_named_resource(s, params);
+
+    if (r == NULL || !standby_check_has_program(r) || r->state != RESOURCE_ONLINE ||
+        r->group->owner != s->config.self || r->group->operation.kind != OPERATION_NONE)
+        rpc_reply_error(request, ERROR_RESOURCE_NOT_ONLINE, NULL);
+    else
+        start_served_check(s, request, r, STANDBY_CONFIG_TEST, on_configuration_tested);
 }
 
 void standby_kill_served_checks(struct standby *s)

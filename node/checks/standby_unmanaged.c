@@ -13,6 +13,7 @@
 #include "groupmgr/state/resources/sets.h"
 #include "net/msgpack.h"
 #include "node/checks/standby_private.h"
+#include "node/checks/unmanaged/unmanaged.h"
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/stop_timeouts.h"
@@ -22,9 +23,6 @@
 
 enum {
     VISITS_PER_SEARCH = 1000,
-    ROUTINE_MS = 10000, /* The pause between passes, */
-    FOUND_MS = 2000,    /* and while there is a finding, so that its warning ends soon. */
-    TIMEOUT_MS = 10000,
     OUTPUT_BYTES_MAX = 1 << 16,
     SEARCHES_MAX = 8,
 };
@@ -123,7 +121,7 @@ static void parse_findings(struct unmanaged_search *k, struct check_results *ret
     check_results_sort(ret);
 }
 
-static void note_coverage(const struct unmanaged_search *k, const struct check_results *found)
+static void note_outcomes(const struct unmanaged_search *k, const struct check_results *found)
 {
     const struct standby_config *config = &k->standby->config;
 
@@ -131,12 +129,13 @@ static void note_coverage(const struct unmanaged_search *k, const struct check_r
         const struct sought *one = &k->sought[i];
 
         if (check_results_find(found, config->self, one->resource) != NULL)
-            coverage_note(config->coverage, one->resource, COVERAGE_PROBE, COVERAGE_FAULT,
-                          UNMANAGED_TEXT_FOUND);
+            check_record_note(config->record, CHECK_PROBE, one->resource, RESULT_FAULT,
+                              UNMANAGED_TEXT_FOUND);
         else
-            coverage_note(config->coverage, one->resource, COVERAGE_PROBE,
-                          k->has_failed ? COVERAGE_NOT_POSSIBLE : COVERAGE_PASSED,
-                          k->has_failed ? "the search failed or timed out" : UNMANAGED_TEXT_ABSENT);
+            check_record_note(config->record, CHECK_PROBE, one->resource,
+                              k->has_failed ? RESULT_NOT_POSSIBLE : RESULT_PASSED,
+                              k->has_failed ? "the search failed or timed out"
+                                            : UNMANAGED_TEXT_ABSENT);
     }
 }
 
@@ -146,7 +145,7 @@ static void search_finish(struct unmanaged_search *k)
     struct check_results found = {0};
 
     parse_findings(k, &found);
-    note_coverage(k, &found);
+    note_outcomes(k, &found);
     k->done(&found, k->data);
     check_results_release(&found);
     bytes_release(&k->input);
@@ -182,7 +181,7 @@ static void search_start(struct unmanaged_search *k)
     const struct subprocess_plan plan = {.args =
                                              (char *[]){program, (char[]){"find-unmanaged"}, NULL},
                                          .input = &k->input,
-                                         .timeout_ms = TIMEOUT_MS,
+                                         .timeout_ms = check_table[CHECK_SEARCH].limit_ms,
                                          .output = &k->output,
                                          .output_bytes_max = OUTPUT_BYTES_MAX,
                                          .done = on_search_exit,
@@ -213,24 +212,14 @@ static void log_changed_findings(const struct standby *s, const struct check_res
 
 static void merge_own_findings(struct standby *s)
 {
-    struct unmanaged_state *u = &s->unmanaged;
-    unsigned count_before = u->findings.count;
+    const struct check_results *searched = check_record_own(s->config.record, CHECK_SEARCH, 0);
+    [[gnu::cleanup(check_results_release)]] struct check_results all = {0};
 
-    check_results_drop_node(&u->findings, s->config.self);
-    s->changed |= u->findings.count != count_before || u->searched.count + u->probed.count > 0;
-    check_results_add_all(&u->findings, &u->probed);
-    for (unsigned i = 0; i < u->searched.count; i++) {
-        const struct check_result *f = &u->searched.items[i];
-
-        if (check_results_find(&u->probed, f->node, f->resource) == NULL)
-            check_results_add(&u->findings, f->node, f->resource, f->text);
-    }
-    check_results_sort(&u->findings);
-}
-
-const struct check_results *standby_searched_services(const struct standby *s)
-{
-    return &s->unmanaged.searched;
+    check_results_add_all(&all, &s->unmanaged.probed);
+    RESULTS_EACH (found, searched)
+        if (check_results_find(&s->unmanaged.probed, found->node, found->resource) == NULL)
+            check_results_append(&all, found);
+    check_record_put(s->config.record, CHECK_UNMANAGED, 0, &all, false);
 }
 
 void standby_set_probed_services(struct standby *s, const struct check_results *own)
@@ -241,40 +230,39 @@ void standby_set_probed_services(struct standby *s, const struct check_results *
     merge_own_findings(s);
 }
 
-static void finish_pass(struct standby *s)
-{
-    struct unmanaged_state *u = &s->unmanaged;
-
-    check_results_sort(&u->in_pass);
-    log_changed_findings(s, &u->in_pass, &u->searched, true);
-    log_changed_findings(s, &u->searched, &u->in_pass, false);
-    check_results_release(&u->searched);
-    u->searched = u->in_pass;
-    u->in_pass = (struct check_results){0};
-    merge_own_findings(s);
-    u->pause_ms = u->searched.count > 0 ? FOUND_MS : ROUTINE_MS;
-    u->passed_ms = uv_now(s->config.loop);
-}
-
+/* While there is a finding, the passes follow quickly, so that its warning ends soon. */
 static void on_periodic_search_done(const struct check_results *found, void *data)
 {
-    struct standby *s = data;
+    struct check_job *job = data;
+    struct standby *s = job->standby;
+    struct check_results *in_pass = &s->unmanaged.in_pass;
+    const struct check_results *last = check_record_own(s->config.record, CHECK_SEARCH, 0);
+    const struct check_row *row = &check_table[CHECK_SEARCH];
 
-    s->unmanaged.is_searching = false;
-    check_results_add_all(&s->unmanaged.in_pass, found);
-    if (s->unmanaged.next_group == 0)
-        finish_pass(s);
+    check_results_add_all(in_pass, found);
+    if (s->unmanaged.next_group != 0) {
+        check_job_finish_with_period(job, 0);
+        return;
+    }
+    check_results_sort(in_pass);
+    log_changed_findings(s, in_pass, last, true);
+    log_changed_findings(s, last, in_pass, false);
+    check_job_record(job, CHECK_SEARCH, in_pass);
+    merge_own_findings(s);
+    check_job_finish_with_period(job, in_pass->count > 0 ? row->fault_period_ms : row->period_ms);
 }
 
-void standby_search_unmanaged_if_due(struct standby *s)
+enum check_need search_need(struct check_job *job, const struct resource *)
 {
+    return replica_is_live(check_job_config(job)->replica) ? NEED_RUN : NEED_WAIT;
+}
+
+void search_run(struct check_job *job, const struct resource *)
+{
+    struct standby *s = job->standby;
     const struct cluster *c = replica_cluster(s->config.replica);
     struct unmanaged_state *u = &s->unmanaged;
-
-    if (u->is_searching ||
-        (u->next_group == 0 && uv_now(s->config.loop) < u->passed_ms + u->pause_ms))
-        return;
-    struct unmanaged_search *k = search_new(s, on_periodic_search_done, s);
+    struct unmanaged_search *k = search_new(s, on_periodic_search_done, job);
     const struct group *g = cluster_group(c, u->next_group);
 
     if (g == NULL) { /* The pass begins, or begins again since its next group was deleted. */
@@ -291,7 +279,6 @@ void standby_search_unmanaged_if_due(struct standby *s)
         visits += 1 + g->resource_count;
     }
     u->next_group = g != NULL ? g->id : 0;
-    u->is_searching = true;
     search_start(k);
 }
 

@@ -19,7 +19,7 @@
  *
  * Notifications: peer.renew, and peer.renewed if that was accepted; peer.digest, the digest of the
  * sender's copy of the state; peer.reached (node/quorum/membership/rollback.h), peer.exposed
- * (node/peers/self_report.h), peer.lacks (node/checks/standby.h), peer.majority_ends
+ * (node/peers/self_report.h), peer.lacks (node/checks/check_record.h), peer.majority_ends
  * (node/stop.c); peer.listed, the leader's list of keys.
  *
  * There is one connection to each other node. It is made when first needed, and again 100 ms after

@@ -134,22 +134,6 @@ const char *standby_check_shell_command(const struct value *question, const char
     return lack != NULL ? lack : check_command_line(&q, line);
 }
 
-void standby_observe_shell_command(const struct value *question, const char *property,
-                                   struct arena *a)
-{
-    struct command_check q = {question, value_get_map(question, "properties"),
-                              type_find(value_get(question, "type")->str), a, property};
-    struct standby_service service = describe_service(&q);
-    const char *line = property_text(&q, property);
-    const char *last = strstr(line, "exec ") != NULL ? strstr(line, "exec ") + 5 : line;
-
-    last += strspn(last, " \t");
-    service.name = basename(arena_strndup(a, last, strcspn(last, " \t")));
-    service.arguments = (const char *const[]){line, NULL};
-    standby_allow_for_earlier_commands(&service, line);
-    standby_observe_service(&service);
-}
-
 const char *standby_test_shell_command(const struct value *question, const char *property,
                                        struct arena *a)
 {

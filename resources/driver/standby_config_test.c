@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -212,16 +213,6 @@ static enum config_test_outcome judge_failure(const struct test_run *r, struct c
     return ret->is_excused ? CONFIG_TEST_EXCUSED : CONFIG_TEST_FAILED;
 }
 
-/* A test that gets as far as writing has not failed, so it serves the owner's side as a pass. */
-static void print_observations(enum config_test_outcome outcome, const char *fault)
-{
-    standby_print_observation(CONFIG_TEST_OUTCOME, outcome, "");
-    if (outcome == CONFIG_TEST_FAILED)
-        standby_print_observation("test ", 1, fault);
-    else if (outcome == CONFIG_TEST_PASSED || outcome == CONFIG_TEST_WRITES)
-        standby_print_observation("test ", 0, "");
-}
-
 /* Return whether a start would fail as the test has, whatever the test says on the owner. */
 static bool failure_is_certain(const struct test_run *r, const struct complaint *c)
 {
@@ -252,7 +243,8 @@ static const char *report_outcome(const struct test_run *r, enum config_test_out
                   quote_private(arena_printf(r->a, "%.*s", QUOTE_BYTES_MAX, c.text), r->a));
 
     if (value_is_true(q, "observe"))
-        print_observations(outcome, arena_printf(r->a, "%s: " STANDBY_DETAILS, fault));
+        dprintf(STDOUT_FILENO, CONFIG_TEST_LINE "%u %s\n", (unsigned)outcome,
+                outcome == CONFIG_TEST_FAILED ? fault : "");
     if (outcome == CONFIG_TEST_PASSED || !start_check_is_thorough(q))
         return NULL;
     if (outcome == CONFIG_TEST_FAILED && failure_is_certain(r, &c))

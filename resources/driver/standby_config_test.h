@@ -2,16 +2,17 @@
  * or else that of standby_config_servers.h. The test runs as the service's user, with its
  * environment and working directory. All mounts are read-only for it, but for throwaway overlays.
  *
- * A test may fail for what only a start provides. So a failure is printed as an observation
- * (standby_service.h), and counts if the test passes on the owner. A complaint is excused only if
- * it is about a floating IP, or about a path that need not be there before a start. Blocks. */
+ * A test may fail for what only a start provides. So its outcome is printed apart from the
+ * check's answer, and a failure counts if the test passes on the owner. A complaint is excused only
+ * if it is about a floating IP, or about a path that need not be there before a start. Blocks. */
 #ifndef HOLDFAST_RESOURCES_STANDBY_CONFIG_TEST_H
 #define HOLDFAST_RESOURCES_STANDBY_CONFIG_TEST_H
 
 #include "resources/driver/standby_service.h"
 
-/* The subject of the observation whose value is an enum config_test_outcome. */
-#define CONFIG_TEST_OUTCOME "test outcome"
+/* How that line begins. An enum config_test_outcome follows, a space, and the clause for a failure.
+ * A daemon of 0.5.0 skips a line that begins with "seen=". */
+#define CONFIG_TEST_LINE "seen=test "
 #define CONFIG_TEST_FAULT "the configuration test " /* How the text of a failure begins. */
 
 enum config_test_outcome {

@@ -14,7 +14,7 @@
  *   follows_group with `thorough`: its group needs another on the same node, which may mount files
  *   periodic      with `thorough`: nobody has asked, and every user may read the answer
  *   only_addresses  with `thorough`: the Address of each dependency, if all are floating IPs
- *   observe       print the observations of standby_service.h before the answer
+ *   observe       print the line of standby_config_test.h before the answer
  *   floating_addresses, provider_mounts, may_be_missing  with `thorough`: the addresses and mounts
  *                 of its group and of --same-node providers, and its MayBeMissing
  *   runs_here     the resource is online or pending on this node
@@ -100,9 +100,6 @@ const char *standby_check_host_name(const char *name);
 /* Check the program of the shell command in `property`. The resource type must be known. */
 const char *standby_check_shell_command(const struct value *question, const char *property,
                                         struct arena *a);
-/* Print the observations of a service that the shell command in `property` starts. */
-void standby_observe_shell_command(const struct value *question, const char *property,
-                                   struct arena *a);
 /* Like standby_test_configuration(), for the service that the command in `property` starts. */
 const char *standby_test_shell_command(const struct value *question, const char *property,
                                        struct arena *a);

@@ -58,7 +58,8 @@ enum path_role : uint32_t {
     ROLE_OUTPUT_DIRECTORY, /* The service writes or works in it. */
     ROLE_OUTPUT_FILE,      /* The service writes it. It need not exist before. */
     ROLE_ABSENT,           /* The service would read it, if the owner had it. */
-    ROLE_COUNT
+    ROLE_COUNT,
+    ROLE_SAME = 64, /* SameFiles names it. survey.c compares these, apart from the others. */
 };
 
 enum path_use {

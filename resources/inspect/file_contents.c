@@ -13,8 +13,8 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "resources/driver/standby_certificate.h"
-#include "resources/os/file_hashes.h"
 
+constexpr unsigned FILE_HASHED_MIB_MAX = 16;
 enum {
     PIECE_BYTES = 64 << 10,
     SAMPLES = 64,

@@ -40,7 +40,7 @@ static bool is_printable(const char *path, struct arena *a)
 
 static void write_kind(const struct findings *all, enum finding_kind kind, struct sink *out)
 {
-    static const char *const names[FINDING_KIND_COUNT] = {"unfit", "differs", "stays-behind"};
+    static const char *const names[FINDING_KIND_COUNT] = {"unfit", "differs"};
     unsigned count = 0, written = 0;
 
     for (const struct finding *f = all->first; f != NULL; f = f->next)

@@ -4,7 +4,7 @@
 
 #include "base/value.h"
 
-enum finding_kind { FINDING_UNFIT, FINDING_DIFFERS, FINDING_STAYS_BEHIND, FINDING_KIND_COUNT };
+enum finding_kind { FINDING_UNFIT, FINDING_DIFFERS, FINDING_KIND_COUNT };
 
 struct finding {
     enum finding_kind kind;

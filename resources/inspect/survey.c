@@ -17,6 +17,7 @@
 #include "resources/driver/standby_question.h"
 #include "resources/inspect/specification.h"
 #include "resources/inspect/storage_owners.h"
+#include "resources/inspect/unobserved.h"
 #include "resources/inspect/verdicts.h"
 #include "resources/os/process_setup.h"
 
@@ -172,6 +173,56 @@ static struct start_record record_from_volumes(const struct survey *s)
     return r;
 }
 
+/* The files of SameFiles need not be readable for the service's account. */
+static struct path_facts summarize_file(const struct survey *s, const char *path)
+{
+    const struct found_path *f = path_lookup(s->in.lookup, path);
+    struct path_facts facts = path_facts_unknown();
+
+    facts.kind = f->kind;
+    facts.contents = f->kind == PATH_FILE ? summary_cache_get(s->in.cache, f).contents : 0;
+    return facts;
+}
+
+static void describe_same_files(const struct survey *s, struct description *d)
+{
+    const struct value *files = value_array_or_empty(s->request, "same_files");
+    struct described_path *all =
+        arena_alloc(s->in.a, (d->path_count + files->len + 1) * sizeof *all);
+
+    d->paths = memcpy(all, d->paths, d->path_count * sizeof *all);
+    VALUE_EACH (file, files)
+        if (file->type == VALUE_STR && file->str[0] == '/' && d->account_count > 0)
+            d->paths[d->path_count++] =
+                (struct described_path){.path = file->str,
+                                        .role = ROLE_SAME,
+                                        .suffixes = "",
+                                        .facts = summarize_file(s, file->str)};
+}
+
+static void compare_same_file(struct survey *s, const struct described_path *there)
+{
+    const struct path_facts here = summarize_file(s, there->path);
+    const char *owner = value_text(s->request, "owner"), *fault = nullptr;
+
+    for (const struct finding *f = s->findings.first; f != nullptr; f = f->next)
+        if (f->kind == FINDING_UNFIT && strcmp(f->path, there->path) == 0)
+            return;
+    if (here.kind == PATH_UNKNOWN || there->facts.kind == PATH_UNKNOWN)
+        return;
+    if (here.kind != PATH_FILE)
+        fault = here.kind == PATH_MISSING ? "is missing" : "is not a readable file";
+    else if (there->facts.kind != PATH_FILE)
+        fault = arena_printf(s->in.a, "is missing on %s", owner);
+    else if (here.contents != there->facts.contents && here.contents != 0 &&
+             there->facts.contents != 0)
+        fault = arena_printf(s->in.a, "differs from the file on %s", owner);
+    s->findings.topic = "same";
+    if (fault != nullptr)
+        findings_note(&s->findings, FINDING_DIFFERS, there->path, "%s of resource %s %s",
+                      there->path, value_text(s->request, "name"), fault);
+}
+
 static void describe_resource(struct survey *s)
 {
     [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
@@ -179,6 +230,8 @@ static void describe_resource(struct survey *s)
 
     if (value_get(s->request, "volumes") != NULL) {
         record = record_from_volumes(s);
+    } else if (value_get(s->request, "unobserved") != NULL) {
+        record = record_from_mentions(&s->in, s->request);
     } else if (!start_record_read(s->dir, s->id, s->in.a, &record)) {
         write_extent(s, &(struct description){.gap = "the start was not recorded"}, 0);
         return;
@@ -189,6 +242,7 @@ static void describe_resource(struct survey *s)
 
     if (value_get(s->request, "volumes") == NULL) /* A container has accounts of its own. */
         storage_owners_describe(&view, s->dir, &d);
+    describe_same_files(s, &d);
     encode_within_limit(&d, &encoded);
     uint64_t digest = digest_specification(&encoded);
 
@@ -271,6 +325,9 @@ static void compare_resource(struct survey *s)
         verdicts_find(&owners, &own, value_text_or(s->request, "owner", 255, "the owner"),
                       &s->accepted, &s->findings);
         blame_providers(s);
+        for (uint32_t i = 0; i < owners.path_count; i++)
+            if (owners.paths[i].role == ROLE_SAME)
+                compare_same_file(s, &owners.paths[i]);
         write_extent(s, &own, digest_specification(&encoded));
     } else {
         write_extent(s, &(struct description){.gap = "the owner has not described the service"}, 0);

@@ -14,7 +14,9 @@
  *     command             describe-files: the texts of the properties, such as CommandLine
  *     group_started_ms    describe-files: the wall time at which its first provider was started
  *     volumes             describe-files: a container's Volumes, which stand in for a record
- *     has_scratch_volumes  describe-files: its ScratchVolumes
+ *     same_files          describe-files: its SameFiles
+ *     unobserved          describe-files: why there is no record. Then unobserved.h stands in, and
+ *                         also gets `user`, `unit` and `directory`
  *     known_digest        describe-files: the digest of the specification that the caller has
  *     specification       compare-files: replaces the stored one
  *
@@ -31,9 +33,9 @@
  *
  * describe-files also stores the specification, for the time when its node is a standby.
  *
- * The topic is "files", "writes" or "ports".
- * The kind is "stays-behind" for describe-files. For compare-files it is "unfit" if a start would
- * probably fail, and otherwise "differs". A text is a clause that quotes no contents or hashes.
+ * Only compare-files has findings. The topic is "files", "writes", "mounts", "ports" or, for
+ * SameFiles, "same". The kind is "unfit" if a start would probably fail, and otherwise "differs".
+ * A text is a clause that quotes no contents or hashes.
  * A remedy says what to do on the standby, or is "". */
 #ifndef HOLDFAST_RESOURCES_INSPECT_SURVEY_H
 #define HOLDFAST_RESOURCES_INSPECT_SURVEY_H

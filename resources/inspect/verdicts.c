@@ -205,6 +205,7 @@ static void judge_broken_mount(struct comparison *c, struct pair *p)
 {
     if (p->here->kind != PATH_BROKEN)
         return;
+    c->out->topic = "mounts";
     REPORT(c, FINDING_UNFIT, p->here->mount_point, "restore its server, or mount it again",
            "the file system at %s does not respond, or has an error", p->here->mount_point);
     p->is_settled = true;
@@ -226,6 +227,7 @@ static void judge_missing_mount(struct comparison *c, struct pair *p)
 
     if (p->subject->role == ROLE_ABSENT || p->subject->role == ROLE_OUTPUT_FILE)
         return;
+    c->out->topic = "mounts";
     if (!lacks_mount(p)) {
         if ((lost & TRAIT_SHARED) == 0 || strcmp(point, p->here->mount_point) != 0)
             return;

@@ -2,10 +2,9 @@
  * (node/checks/unmanaged/boot_stops.h). */
 #include "node/checks/unmanaged/boot_stops.h"
 
-struct boot_stops *boot_stops_open(const struct standby_config *config, struct standby *standby)
+struct boot_stops *boot_stops_open(const struct standby_config *config)
 {
     (void)config;
-    (void)standby;
     return NULL;
 }
 

@@ -74,12 +74,10 @@ void move_checker_on_state_change(struct move_checker *m)
     uv_timer_start(&m->timer, report_result, group_awaited_move_check(g) % 3 == 0 ? 400 : 10, 0);
 }
 
-struct move_checker *move_checker_open(const struct standby_config *config,
-                                       const struct standby *standby)
+struct move_checker *move_checker_open(const struct standby_config *config)
 {
     struct move_checker *m = calloc(1, sizeof *m);
 
-    (void)standby;
     m->config = *config;
     uv_timer_init(config->loop, &m->timer);
     m->timer.data = m;

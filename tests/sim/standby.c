@@ -1,9 +1,21 @@
-/* Simulated nodes run no standby checks (node/checks/standby.h), and no standing ones. */
+/* Simulated nodes run no standby checks (node/checks/standby.h). */
 #include "node/checks/standby.h"
 
-#include "node/calls/validate/standing.h"
+#include "node/checks/files/describer.h"
+#include "node/checks/firewall.h"
 #include "node/checks/standby_check.h"
 #include "tests/sim/sim.h"
+
+/* The views need only these names. */
+const struct check_row check_table[CHECK_COUNT] = {[CHECK_CONNECTIONS].name = "connections",
+                                                   [CHECK_FENCING].name = "fencing",
+                                                   [CHECK_MACHINE].name = "machine",
+                                                   [CHECK_RESOURCES].name = "resources"};
+
+bool check_is_expected(const struct node *, const struct resource *, enum check_id)
+{
+    return false;
+}
 
 struct standby *standby_open(const struct standby_config *config)
 {
@@ -26,21 +38,18 @@ void standby_on_state_change(struct standby *s)
     (void)s;
 }
 
-struct standing *standing_open(struct validator *v)
+const struct check_record *standby_record(const struct standby *)
 {
-    (void)v;
     return NULL;
 }
 
-void standing_close(struct standing *s)
-{
-    (void)s;
-}
+void standby_flush(struct standby *) {}
 
-void standing_free(struct standing *s)
-{
-    (void)s;
-}
+void standby_on_peer_results(struct standby *, uint32_t, const struct value *) {}
+
+void standby_set_inspector(struct standby *, void (*)(struct check_job *, void *), void *) {}
+
+void standby_recheck_if_result_differs(struct standby *, uint64_t, bool) {}
 
 void standby_predict_disk_protection(struct standby *s, const struct value *question,
                                      standby_predicted done, void *data)
@@ -58,15 +67,6 @@ void standby_run_task(struct standby *s, const struct value *question, standby_t
     done(NULL, data);
 }
 
-void standby_serve_comparison(struct standby *s, uint32_t caller, const struct value *params,
-                              struct rpc_request *request)
-{
-    (void)s;
-    (void)params;
-    (void)request;
-    fail("the simulated node %u compares its standby checks", (unsigned)caller);
-}
-
 void standby_serve_move_check(struct standby *s, const struct value *params,
                               struct rpc_request *request)
 {
@@ -77,6 +77,12 @@ void standby_serve_move_check(struct standby *s, const struct value *params,
 }
 
 void standby_serve_running_xml(struct standby *s, const struct value *params,
+                               struct rpc_request *request)
+{
+    standby_serve_move_check(s, params, request);
+}
+
+void standby_serve_config_test(struct standby *s, const struct value *params,
                                struct rpc_request *request)
 {
     standby_serve_move_check(s, params, request);
@@ -93,4 +99,20 @@ void standby_write_check_input(const struct cluster *c, const struct resource *r
 bool resource_may_create_prerequisites(const struct resource *)
 {
     return true;
+}
+
+enum result_kind standby_answer_kind(const char *lack)
+{
+    return lack[0] != '\0' ? RESULT_CANNOT_START : RESULT_PASSED;
+}
+
+void firewall_serve(struct standby *s, uint32_t, const struct value *params,
+                    struct rpc_request *request)
+{
+    standby_serve_move_check(s, params, request);
+}
+
+void describer_serve(struct standby *s, const struct value *params, struct rpc_request *request)
+{
+    standby_serve_move_check(s, params, request);
 }

@@ -2,10 +2,9 @@
 #include "node/calls/guests/sync_schedule.h"
 
 struct sync_schedule *sync_schedule_open(const struct standby_config *config,
-                                         struct standby *standby, struct guest_tasks *tasks)
+                                         struct guest_tasks *tasks)
 {
     (void)config;
-    (void)standby;
     (void)tasks;
     return NULL;
 }

@@ -3,9 +3,9 @@
 #include "base/error.h"
 #include "groupmgr/state/resources/alternatives.h"
 #include "node/calls/guests/domain_xml.h"
+#include "node/checks/standby_check.h"
 #include "node/services/guest_secrets.h"
 #include "resources/driver/protocol.h"
-#include "resources/driver/standby_service.h"
 
 enum { CHECK_MS = DRIVER_SILENCE_MS + 2000 };
 
@@ -34,23 +34,15 @@ static void submit_or_only_answer(struct guest_call *call, const struct resource
 
 /* ------------------------------------------------------ the nodes' verdicts */
 
-/* Get the line that has the result of a standby check. */
-static const char *skip_observations(const char *output)
-{
-    while (text_starts_with(output, STANDBY_SEEN) && strchr(output, '\n') != NULL)
-        output = strchr(output, '\n') + 1;
-    return output;
-}
-
 /* Get why a node rejects the definition; NULL if it accepts it, perhaps with a warning. */
 static const char *judge_answer(struct guest_call *call, const struct node_answer *answer)
 {
-    const char *lack = guest_call_line(call, skip_observations(answer->output));
+    const char *lack = guest_call_line(call, answer->output);
     size_t word = strcspn(lack, " =");
 
     if (lack[word] == '=')
         guest_call_warn(call, "%s: %s", answer->name, lack + word + 1);
-    else if (lack_may_allow_start(lack))
+    else if (standby_answer_kind(lack) > RESULT_CANNOT_START)
         guest_call_warn(call, "%s: %s", answer->name, lack);
     else if (lack[0] != '\0')
         return lack;

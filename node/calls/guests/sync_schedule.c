@@ -47,7 +47,6 @@ struct scheduled_guest {
 
 struct sync_schedule {
     struct standby_config config;
-    struct standby *standby;
     struct guest_tasks *tasks;
     uv_timer_t timer;
     bool is_closing;
@@ -72,7 +71,7 @@ static void set_problem(struct scheduled_guest *g, const char *problem)
     for (const struct scheduled_guest *each = s->guests; each != NULL; each = each->hh.next)
         if (each->problem != NULL)
             check_results_add(&all, s->config.self, each->id, each->problem);
-    standby_set_definition_problems(s->standby, &all);
+    check_record_put(s->config.record, CHECK_DEFINITIONS, 0, &all, false);
     check_results_release(&all);
 }
 
@@ -286,12 +285,11 @@ void sync_schedule_on_command(struct sync_schedule *s, const struct command *cmd
 }
 
 struct sync_schedule *sync_schedule_open(const struct standby_config *config,
-                                         struct standby *standby, struct guest_tasks *tasks)
+                                         struct guest_tasks *tasks)
 {
     struct sync_schedule *s = xcalloc(1, sizeof *s);
 
     s->config = *config;
-    s->standby = standby;
     s->tasks = tasks;
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s;

@@ -15,9 +15,9 @@
 struct command;
 struct sync_schedule;
 
-/* `config` is copied. `standby` and `tasks` are borrowed until sync_schedule_close(). */
+/* `config` is copied. `tasks` is borrowed until sync_schedule_close(). */
 struct sync_schedule *sync_schedule_open(const struct standby_config *config,
-                                         struct standby *standby, struct guest_tasks *tasks);
+                                         struct guest_tasks *tasks);
 void sync_schedule_close(struct sync_schedule *s);
 void sync_schedule_free(struct sync_schedule *s); /* Call after the event loop has exited. */
 /* Call this after `cmd` has been applied. `s` may be NULL. */

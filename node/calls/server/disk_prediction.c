@@ -74,10 +74,9 @@ static void on_local_disk_protection_result(const struct guard_prediction *guard
 
 static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 {
-    const char *text;
-    const struct guard_prediction guard = standby_read_prediction(answer->result, &text);
+    const struct check_result said = check_result_read(answer->result, answer->node);
 
-    add_node_disk_protection(data, answer->node, &guard, text);
+    add_node_disk_protection(data, answer->node, &said.prediction, said.text);
 }
 
 static void predict_local_disk_protection(struct prediction *p)
@@ -188,7 +187,8 @@ static void reply_to_peer(const struct guard_prediction *guard, const char *text
 {
     struct message result;
 
-    standby_write_prediction(0, guard, text, message_begin(&result));
+    check_result_write(&(struct check_result){.prediction = *guard, .text = text},
+                       message_begin(&result));
     message_reply(data, &result);
 }
 

@@ -112,8 +112,9 @@ static void finish_reboot_readiness_check(void *state)
                              shell_operand(path).text, in->node);
         findings_add(&in->findings, f, "Node %s may not start again, because %s has errors.",
                      in->node, path);
-        evidence_add_fault(&in->evidence, EVIDENCE_MACHINE, in->config->self, false,
-                           arena_printf(in->a, "may not start again, because %s has errors", path));
+        inspection_add_fault(
+            in, in->config->self,
+            arena_printf(in->a, "may not start again, because %s has errors", path));
     } else if (b->file.status != 0 || !read_config_findings(in, &b->file.output) ||
                b->unit.status < 0) {
         findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),

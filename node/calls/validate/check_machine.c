@@ -114,8 +114,8 @@ static void report_unusable_watchdog(struct inspection *in, const struct probe *
 
         findings_add(&in->findings, f, "Node %s cannot rely on its watchdog: %s.", in->node,
                      p->fault);
-        evidence_add_fault(&in->evidence, EVIDENCE_MACHINE, in->config->self, false,
-                           arena_printf(in->a, "cannot rely on its watchdog: %s", p->fault));
+        inspection_add_fault(in, in->config->self,
+                             arena_printf(in->a, "cannot rely on its watchdog: %s", p->fault));
     }
 }
 

@@ -192,8 +192,7 @@ static void note_blocked_connections(const struct paths_check *k, const struct p
         some_path_connects(k, p->id))
         return;
     address_format(&p->probe->address, where, sizeof where);
-    evidence_add_fault(&in->evidence, EVIDENCE_CONNECTIONS, p->id, false,
-                       arena_printf(in->a, "%s: %s", where, p->probe->fault));
+    inspection_add_fault(in, p->id, arena_printf(in->a, "%s: %s", where, p->probe->fault));
 }
 
 static void paths_check_finish(void *state)

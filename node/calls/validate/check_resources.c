@@ -1,13 +1,11 @@
 /* Checks whether this node could start each resource that it may own, online or not. */
 #include "base/format/scan.h"
 #include "base/format/shell_quote.h"
-#include "base/text.h"
 #include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/calls/validate/inspection.h"
 #include "node/checks/guest_summaries.h"
 #include "node/checks/ports.h"
-#include "node/checks/same_files.h"
 #include "node/checks/standby_check.h"
 #include "node/services/disk_settings.h"
 #include "node/services/redact.h"
@@ -24,8 +22,7 @@ struct resources_check {
     struct inspection *in;
     struct standby_config config;
     bool knows_types;
-    struct same_files_run *hashing;    /* The running hashing of SameFiles, or NULL. */
-    struct summaries_run *summarizing; /* The process that summarizes the guests, or NULL. */
+    struct summaries_process *summarizing; /* The process that summarizes the guests, or NULL. */
     uint64_t *ids;
     unsigned count, next;
     struct slot {
@@ -75,7 +72,7 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
     } else if (scan_text(&lack, STANDBY_NOT_USABLE)) {
         f.fix = "Correct that before the next failover, or clients could not follow the group.";
         verb = "could start, but not serve";
-    } else if (scan_text(&lack, LACK_RUNNING_GUEST)) {
+    } else if (scan_text(&lack, STANDBY_RUNNING_GUEST)) {
         f.fix = arena_printf(in->a,
                              "Correct that on %s, or shut the guest down and boot it with "
                              "hardware that all nodes have. Until then, no move or drain takes "
@@ -95,23 +92,6 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
     }
     findings_add(&in->findings, f, "Node %s %s resource %s of group %s: %s.", in->node, verb,
                  r->name, r->group->name, lack);
-}
-
-/* Only the periodic checks compare a standby with the owner, so this is their last result. */
-static void add_difference_finding(struct inspection *in, const struct resource *r,
-                                   const char *lack)
-{
-    const struct validation_finding f = {
-        "differs-from-owner",
-        SEVERITY_WARNING,
-        in->node,
-        "resource",
-        r->name,
-        .fix = arena_printf(in->a, "Correct that on %s. The finding clears within 20 seconds.",
-                            in->node)};
-
-    findings_add(&in->findings, f, "Node %s is not ready to take over resource %s of group %s: %s.",
-                 in->node, r->name, r->group->name, lack);
 }
 
 /* A resource may refuse to start for a cause that no check sees; placement then avoids the node. */
@@ -178,16 +158,11 @@ static void check_resource_ports_are_free(struct inspection *in, const struct re
 /* Record a resource check's result. `lack` says why `r` cannot start here; "": it can. */
 static void record_check_result(struct inspection *in, const struct resource *r, const char *lack)
 {
-    const char *periodic = check_results_find_text(
-        standby_missing_prerequisites(in->config->standby), in->config->self, r->id);
-
     in->resources++;
     standby_recheck_if_result_differs(in->config->standby, r->id, lack[0] != '\0');
-    if (periodic != NULL && text_starts_with(periodic, LACK_UNLIKE_OWNER))
-        add_difference_finding(in, r, periodic);
     if (lack[0] != '\0')
         add_cannot_start_finding(in, r, lack);
-    if (lack[0] != '\0' && lack[strcspn(lack, " =")] != '=') /* A doubt has the form WORD=. */
+    if (result_is_fault(standby_answer_kind(lack)))
         check_results_add(&in->lacks, in->config->self, r->id, lack);
     for (unsigned i = 0; lack[0] == '\0' && i < r->refused_count; i++)
         if (r->refused[i] == in->config->self)
@@ -294,23 +269,6 @@ static void on_installed_types_scanned(void *data)
     inspection_unref(k->in);
 }
 
-static void add_unfinished_hash_finding(struct inspection *in)
-{
-    findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
-                 "Node %s did not finish reading the files in SameFiles.", in->node);
-}
-
-static void on_same_files_hashed(const struct check_results *hashes, bool is_whole, void *data)
-{
-    struct resources_check *k = data;
-
-    check_results_add_all(&k->in->hashes, hashes);
-    if (!is_whole && k->hashing != NULL)
-        add_unfinished_hash_finding(k->in);
-    k->hashing = NULL;
-    inspection_unref(k->in);
-}
-
 static void add_unfinished_summary_finding(struct inspection *in)
 {
     findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
@@ -341,8 +299,7 @@ static void *resources_check_start(struct inspection *in)
                                         .file = config->file,
                                         .replica = config->replica,
                                         .peers = config->peers,
-                                        .self = config->self,
-                                        .comparer = standby_comparer(config->standby)};
+                                        .self = config->self};
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
         capacity += g->resource_count;
     k->ids = arena_alloc(in->a, capacity * sizeof *k->ids);
@@ -351,10 +308,8 @@ static void *resources_check_start(struct inspection *in)
             for (unsigned i = 0; i < g->resource_count; i++)
                 if (!resource_is_unused_on(g->resources[i], self))
                     k->ids[k->count++] = g->resources[i]->id;
-    k->hashing = same_files_start(&k->config, on_same_files_hashed, k);
-    in->holds += k->hashing != NULL ? 2 : 1;
     k->summarizing = summaries_start(&k->config, false, on_guests_summarized, k);
-    in->holds += k->summarizing != NULL;
+    in->holds += k->summarizing != NULL ? 2 : 1;
     type_report_refresh(config->catalog, on_installed_types_scanned, k);
     return k;
 }
@@ -389,7 +344,7 @@ static bool resources_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct resources_check *k = state;
     struct slot *idle = NULL;
-    bool is_done = k->next == k->count && k->hashing == NULL && k->summarizing == NULL;
+    bool is_done = k->next == k->count && k->summarizing == NULL;
 
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
         if (slot->check != NULL)
@@ -417,11 +372,6 @@ static void resources_check_finish(void *state)
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++)
         if (slot->check != NULL)
             kill_check(slot, STANDBY_UNCHECKED "the validation timed out");
-    if (k->hashing != NULL) {
-        same_files_kill(k->hashing);
-        k->hashing = NULL;
-        add_unfinished_hash_finding(in);
-    }
     if (k->summarizing != NULL) {
         summaries_kill(k->summarizing);
         k->summarizing = NULL;

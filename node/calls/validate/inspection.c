@@ -10,12 +10,10 @@
 #include "node/calls/validate/probe.h"
 #include "node/calls/validate/standing.h"
 #include "node/calls/validate/validate.h"
-#include "node/checks/guest_summaries.h"
-#include "node/checks/same_files.h"
-#include "node/checks/standby.h"
+#include "node/checks/queue.h"
 #include "node/host/config/config.h"
 
-enum { CATCH_UP_MS = 5000, STANDING_STEP_MS = 50, STANDING_MS_MAX = 5 * 60 * 1000 };
+enum { CATCH_UP_MS = 5000, STANDING_STEP_MS = 50 };
 
 void inspection_unref(struct inspection *in)
 {
@@ -23,12 +21,19 @@ void inspection_unref(struct inspection *in)
         return;
     findings_release(&in->findings);
     check_results_release(&in->guards);
-    check_results_release(&in->hashes);
     check_results_release(&in->guests);
     check_results_release(&in->probes);
     check_results_release(&in->lacks);
-    evidence_release(&in->evidence);
+    check_results_release(&in->faults);
     free(in);
+}
+
+void inspection_add_fault(struct inspection *in, uint32_t about, const char *text)
+{
+    RESULTS_EACH (fault, &in->faults)
+        if (fault->resource == about)
+            return;
+    check_results_add(&in->faults, in->config->self, about, text)->kind = RESULT_FAULT;
 }
 
 bool inspection_runs_check(const struct inspection *in, const struct check *check)
@@ -47,14 +52,9 @@ static void on_inspection_timer_closed(uv_handle_t *timer)
 static void write_check_results(struct inspection *in, struct sink *s)
 {
     sink_map_begin(s);
-    sink_kv_array(s, "probes", in->probes.count);
-    for (unsigned i = 0; i < in->probes.count; i++) {
-        sink_map(s, 2);
-        sink_kv_uint(s, "resource", in->probes.items[i].resource);
-        sink_kv_str(s, "text", in->probes.items[i].text);
-    }
-    same_files_write(&in->hashes, in->config->self, s);
-    summaries_write(&in->guests, in->config->self, s);
+    check_results_write(&in->probes, in->config->self, "probes", s);
+    check_results_write(&in->guests, in->config->self, "guests", s);
+    check_results_write(&in->guards, in->config->self, "guards", s);
     findings_write(&in->findings, s);
     sink_kv_str(s, "settings", in->agreement.settings);
     sink_kv_str(s, "alerts", in->agreement.alerts);
@@ -62,12 +62,6 @@ static void write_check_results(struct inspection *in, struct sink *s)
     sink_kv_uint(s, "paths", in->paths);
     sink_kv_uint(s, "resources", in->resources);
     sink_kv_uint(s, "fence_devices", in->fence_devices);
-    sink_kv_array(s, "guards", in->guards.count);
-    for (unsigned i = 0; i < in->guards.count; i++) {
-        const struct check_result *guard = &in->guards.items[i];
-
-        standby_write_prediction(guard->resource, &guard->prediction, guard->text, s);
-    }
     sink_end(s);
 }
 
@@ -149,11 +143,11 @@ static struct inspection *inspection_begin(struct validator *v, uint64_t limit_m
     return in;
 }
 
-void start_standing_inspection(struct validator *v, const struct check *first,
+void start_standing_inspection(struct validator *v, unsigned limit_ms, const struct check *first,
                                const struct check *second, standing_inspection_done done,
                                void *data)
 {
-    struct inspection *in = inspection_begin(v, STANDING_MS_MAX, STANDING_STEP_MS, data);
+    struct inspection *in = inspection_begin(v, limit_ms, STANDING_STEP_MS, data);
 
     in->is_standing = true;
     in->standing_done = done;
@@ -189,9 +183,9 @@ void start_local_validation(struct validator *v, const struct value *params, ins
         in->checks[3] = config->file->witness_host == 0 ? &check_boot : NULL;
         in->checks[4] = config->file->witness_host == 0 ? &check_selinux : NULL;
         in->checks[5] = config->file->witness_host == 0 ? &check_root : NULL;
-        in->checks[6] = !config->witness ? &check_files : NULL;
+        in->checks[6] = !config->witness ? &check_comparisons : NULL;
         in->checks[7] = &check_tiebreaker;
-        standby_compare_clock_soon(config->standby);
+        queue_hurry(config->standby, CHECK_CLOCK, 0);
     }
 }
 
@@ -219,7 +213,7 @@ struct validator *validator_open(struct api *a)
 
 void validator_close(struct validator *v)
 {
-    standing_close(v->standing);
+    standby_set_inspector(v->api->config.standby, NULL, NULL);
     for (struct inspection *in; (in = v->inspections) != NULL;) {
         findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "Node %s stopped during its checks.", in->node);

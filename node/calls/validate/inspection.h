@@ -8,7 +8,6 @@
 #include "node/calls/validate/fence_turn.h"
 #include "node/calls/validate/findings.h"
 #include "node/checks/check_results.h"
-#include "node/checks/evidence.h"
 
 enum { VALIDATE_STEP_MS = 5, VALIDATIONS_MAX = 4 };
 
@@ -32,7 +31,7 @@ struct check;
 struct inspection;
 /* Run up to two checks (either may be NULL) for standing.h. `done` is called once, later. */
 typedef void (*standing_inspection_done)(struct inspection *in, void *data);
-void start_standing_inspection(struct validator *v, const struct check *first,
+void start_standing_inspection(struct validator *v, unsigned limit_ms, const struct check *first,
                                const struct check *second, standing_inspection_done done,
                                void *data);
 
@@ -49,10 +48,10 @@ struct inspection {
     /* The checks store their results in the members below. */
     struct findings findings;
     struct arena *a; /* The arena of `findings`. */
-    struct check_results guards, hashes, guests, probes;
-    struct check_results lacks;    /* The missing prerequisites, for check_files. */
-    struct node_evidence evidence; /* Those findings that would spoil a failover. */
-    bool is_incomplete;            /* A check for `evidence` has no result. */
+    struct check_results guards, guests, probes;
+    struct check_results lacks;  /* The missing prerequisites, for check_comparisons. */
+    struct check_results faults; /* Those findings that would spoil a failover. */
+    bool is_incomplete;          /* A check for `faults` has no result. */
     struct agreement agreement;
     int64_t sync_ms; /* -1: not measured. */
     unsigned paths, resources, fence_devices;
@@ -77,9 +76,11 @@ struct check {
     void (*finish)(void *state);
 };
 extern const struct check check_machine, check_boot, check_paths, check_resources, check_fencing,
-    check_selinux, check_root, check_files, check_tiebreaker;
+    check_selinux, check_root, check_comparisons, check_tiebreaker;
 extern const struct check check_services;
 
+/* Add a fault of the node `about` to `faults`, unless it has one. */
+void inspection_add_fault(struct inspection *in, uint32_t about, const char *text);
 void inspection_unref(struct inspection *in);
 bool inspection_runs_check(const struct inspection *in, const struct check *check);
 

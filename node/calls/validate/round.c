@@ -19,8 +19,6 @@
 #include "node/calls/validate/inspection.h"
 #include "node/calls/validate/validate.h"
 #include "node/calls/validate/verdict.h"
-#include "node/checks/guest_summaries.h"
-#include "node/checks/same_files.h"
 #include "node/checks/standby.h"
 #include "node/peers/inquiry.h"
 #include "node/peers/relay/relay.h"
@@ -79,25 +77,17 @@ static void fail_request_with_finding(struct question *q, uint32_t code)
 static void merge_node_validation_result(struct validation *all, struct node_result *n,
                                          const struct value *answer)
 {
-    const char *text;
-
     findings_read(&all->findings, answer);
-    same_files_read(&all->hashes, n->id, answer);
-    summaries_read(&all->guests, n->id, answer);
+    check_results_read(&all->guests, n->id, "guests", answer);
+    check_results_read(&all->guards, n->id, "guards", answer);
     read_settings_to_compare(&n->agreement, answer, &all->findings.arena);
     n->has_sync |= value_get_uint(answer, "sync_ms", &n->sync_ms);
     n->paths += value_number(answer, "paths");
     n->resources += value_number(answer, "resources");
     n->fence_devices += value_number(answer, "fence_devices");
-    VALUE_EACH (probe, value_get(answer, "probes"))
-        if (value_get_str(probe, "text", SIZE_MAX, &text))
-            check_results_add(&all->probes, n->id, value_number(probe, "resource"), text);
-    VALUE_EACH (item, value_get(answer, "guards")) {
-        const struct guard_prediction guard = standby_read_prediction(item, &text);
-
-        check_results_add(&all->guards, n->id, value_number(item, "resource"), text)->prediction =
-            guard;
-    }
+    VALUE_EACH (probe, value_get(answer, "probes")) /* Their number has no limit. */
+        check_results_add(&all->probes, n->id, value_number(probe, "resource"),
+                          value_text(probe, "text"));
 }
 
 static void on_node_validation_reply(uint32_t code, const char *, const struct value *result,
@@ -214,7 +204,6 @@ static void finish_cluster_validation(void *data)
     r->api->validator->rounds--;
     findings_release(&r->all.findings);
     check_results_release(&r->all.guards);
-    check_results_release(&r->all.hashes);
     check_results_release(&r->all.guests);
     check_results_release(&r->all.probes);
     free(r);

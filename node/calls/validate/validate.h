@@ -2,7 +2,7 @@
  * itself (round.c, inspection.h), and evaluates the results (verdict.c).
  *
  *   peer.validate  {index, limit_ms, fencing}
- *                  -> {findings, omitted, guards, files, guests, sync_ms, paths, resources,
+ *                  -> {findings, omitted, guards, guests, sync_ms, paths, resources,
  *                      fence_devices}
  *
  * With `fencing` a node asks only the fence devices, and without it checks all else.

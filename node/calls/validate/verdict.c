@@ -156,13 +156,12 @@ static struct check_results merge_disk_protection_predictions(struct check_resul
 {
     struct check_results all = {0};
 
-    check_results_sort(fresh);
     check_results_add_all(&all, fresh);
     for (unsigned i = 0; known != NULL && i < known->count; i++) {
         const struct check_result *k = &known->items[i];
 
         if (check_results_find(fresh, k->node, k->resource) == NULL)
-            check_results_add(&all, k->node, k->resource, k->text)->prediction = k->prediction;
+            check_results_append(&all, k);
     }
     check_results_sort(&all);
     return all;
@@ -212,7 +211,6 @@ static void add_health_warning_findings(struct validation *all, const struct vie
     struct check_results guards =
         merge_disk_protection_predictions(&all->guards, facts.predictions);
     facts.predictions = &guards;
-    facts.hashes = &all->hashes;
     facts.guests = &all->guests;
     attention_collect_warnings(&facts, &found);
     for (unsigned i = 0; i < found.count; i++)
@@ -321,7 +319,8 @@ static void write_service_probe_result(const struct view *v, const struct check_
                                        struct sink *s)
 {
     const struct resource *r = cluster_resource(v->cluster, probe->resource);
-    char *obstacle = probe->text;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
+    char *obstacle = arena_strdup(&a, probe->text);
     const char *state = strsep(&obstacle, " ");
 
     sink_map(s, 6);

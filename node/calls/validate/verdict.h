@@ -20,9 +20,7 @@ struct node_result {
 
 struct validation {
     struct findings findings;
-    struct check_results
-        guards; /* Predicted disk protection, as standby_disk_predictions() but unsorted. */
-    struct check_results hashes; /* The hashes of each resource's SameFiles on each node. */
+    struct check_results guards; /* The predicted protection of each disk on each node. */
     struct check_results guests; /* The summaries of each guest's definition on each node. */
     struct check_results probes; /* For cluster.probe: each service's state on each node. */
     struct node_result nodes[NODES_MAX];

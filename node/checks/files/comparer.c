@@ -1,562 +1,529 @@
+#include "node/checks/files/comparer.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
+#include <utlist.h>
 
-#include "base/log/log.h"
 #include "base/memory.h"
-#include "base/text.h"
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/management.h"
-#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/sets.h"
-#include "node/checks/files/comparer_private.h"
+#include "net/rpc/rpc.h"
+#include "node/checks/files/describer.h"
 #include "node/checks/files/survey_terms.h"
-#include "node/checks/standby_check.h"
-#include "node/replica/replica.h"
+#include "node/checks/standby_private.h"
+#include "node/peers/peers.h"
+#include "resources/os/foreign_text.h"
 
 enum {
-    ROUTINE_MS = 30000,
-    CONFIRM_MS = 5000,
-    /* The interval while there are findings, and how long it lasts if they stay the same. */
-    FINDINGS_MS = 5000,
-    FINDINGS_ARE_NEW_MS = 600000,
-    FRESH_WAIT_MS = 15000,
-    WANTED_MS = 120000,
-    STALLS_MAX = 2,
-    FINDINGS_MAX = 4096, /* Beyond this number, a resource keeps only its first of each kind. */
+    ANSWER_MS = 25000,
+    FRESH_WAIT_MS = 15000, /* For an owner that is about to have a description. */
+    ASK_AGAIN_MS = 5000,
+    ASK_ROUTINE_MS = 300000, /* An owner announces only a limited number of its resources. */
+    DEFECTS_ARE_NEW_MS = 600000,
+    FETCHES_MAX = 4,
+    UNSTORED_BYTES_MAX = 4 << 20,
+    WHY_BYTES_MAX = 300,
 };
 
-static const struct cluster *state_of(const struct comparer *k)
+/* One call of peer.specification. Its jobs are running, and so are not freed. */
+struct fetch {
+    struct comparer *comparer;
+    uint32_t node; /* 0: this entry is free. */
+    unsigned count;
+    struct {
+        struct comparison *comparison;
+        uint64_t source;
+    } items[SPECIFICATIONS_PER_CALL_MAX];
+};
+
+struct comparer {
+    struct standby *standby;
+    struct survey_queue *queue;
+    struct comparison *to_ask; /* The longest waiting comes first. */
+    struct fetch fetches[FETCHES_MAX];
+    size_t unstored_bytes;
+};
+
+static struct comparison *comparison_of(struct check_job *job)
 {
-    return replica_cluster(k->config->replica);
+    return (void *)job->state;
 }
 
-struct compared *comparer_find(const struct comparer *k, uint64_t id)
+static struct comparer *comparer_of(const struct comparison *e)
 {
-    struct compared *e;
-
-    HASH_FIND(hh, k->resources, &id, sizeof id, e);
-    return e;
+    return e->survey.job->standby->comparer;
 }
 
-static bool runs_on_other_node(const struct comparer *k, const struct resource *r)
+static uint64_t now_ms(const struct comparison *e)
 {
-    return r->state == RESOURCE_ONLINE && r->group->owner != k->config->self &&
-           cluster_node(state_of(k), r->group->owner)->state != NODE_DOWN;
+    return uv_now(check_job_config(e->survey.job)->loop);
 }
 
-const struct resource *comparer_find_source(const struct comparer *k, const struct resource *r)
+/* Get the resource on another node whose files `r` is compared with; null if there is none. */
+static const struct resource *find_source(const struct check_job *job, const struct resource *r)
 {
-    if (r == NULL || r->original == NULL)
-        return r != NULL && runs_on_other_node(k, r) ? r : NULL;
-    for (unsigned i = 0; i < r->group->set->member_count; i++) {
-        const struct resource *copy =
-            clone_instance_in_member(r->original, r->group->set->members[i]);
+    const struct resource *source =
+        r != nullptr ? survey_find_source(check_job_cluster(job), r) : nullptr;
 
-        if (copy != NULL && runs_on_other_node(k, copy))
-            return copy;
-    }
-    return NULL;
+    return source != nullptr && source->group->owner != check_job_config(job)->self ? source
+                                                                                    : nullptr;
 }
 
-/* Copies that run are not compared: each may have an identity, a role and data of its own. */
-static bool node_could_take_over(const struct comparer *k, const struct resource *r)
+static bool is_to_be_compared(const struct check_job *job, const struct resource *r)
 {
-    const struct node *self = cluster_node(state_of(k), k->config->self);
+    const struct node *self = cluster_node(check_job_cluster(job), check_job_config(job)->self);
 
-    return self != NULL && !resource_is_active_on_node(r, self->id) &&
-           (r->original == NULL || (r->group->owner == self->id && resource_is_spare_copy(r))) &&
-           group_is_allowed_on(r->group, self) && !resource_is_unused_on(r, self) &&
-           !cluster_is_released(state_of(k));
+    if (r == nullptr || self == nullptr || cluster_is_released(check_job_cluster(job)) ||
+        !survey_compares_on(self, r))
+        return false;
+    if (resource_is_active_on_node(r, self->id))
+        return find_source(job, r) != nullptr;
+    return resource_is_desired(r) || uv_now(check_job_config(job)->loop) < job->asked_until_ms;
 }
 
-static bool is_to_be_compared(const struct comparer *k, const struct compared *e,
-                              const struct resource *r)
+/* -------------------------------------------------------------- specifications */
+
+static void drop_unstored(struct comparison *e)
 {
-    return r != NULL && node_could_take_over(k, r) &&
-           (resource_is_desired(r) || uv_now(k->config->loop) < e->wanted_until_ms);
+    comparer_of(e)->unstored_bytes -= e->unstored.len;
+    bytes_release(&e->unstored);
 }
 
-/* ------------------------------------------------------------------- findings */
-
-static const struct file_finding *find_first(const struct file_findings *l,
-                                             enum file_finding_kind kind, bool is_confirmed)
+/* Replace the specification. `bytes` may be null if it is stored already; `digest` 0: none. */
+static void set_specification(struct comparison *e, uint64_t digest, const uint8_t *bytes,
+                              size_t len)
 {
-    for (unsigned i = 0; i < l->count; i++)
-        if (l->items[i].kind == kind && (l->items[i].is_confirmed || !is_confirmed))
-            return &l->items[i];
-    return NULL;
-}
-
-/* Take `found` as the findings of `e`. Returns whether the confirmed ones have changed. */
-static bool replace_findings(struct comparer *k, struct compared *e, struct file_findings found)
-{
-    bool has_changed = !file_findings_confirmed_equal(&found, &e->findings);
-
-    k->changed |= has_changed;
-    k->finding_count += found.count - e->findings.count;
-    file_findings_release(&e->findings);
-    e->findings = found;
-    return has_changed;
-}
-
-static void note_all_topics(const struct comparer *k, const struct compared *e,
-                            enum coverage_outcome outcome, const char *text)
-{
-    for (enum coverage_topic topic = COVERAGE_FILES; topic <= COVERAGE_PORTS; topic++)
-        coverage_note(k->config->coverage, e->id, topic, outcome, text);
-}
-
-static void forget_results(struct comparer *k, struct compared *e)
-{
-    replace_findings(k, e, (struct file_findings){0});
-    for (enum coverage_topic topic = COVERAGE_FILES; topic <= COVERAGE_PORTS; topic++)
-        coverage_forget(k->config->coverage, e->id, topic);
-    e->found_ms = e->due_ms = e->job_digest = e->compared_digest = 0;
-    e->is_complete = false;
-}
-
-static void note_topic(const struct comparer *k, const struct compared *e,
-                       enum coverage_topic topic, const struct value *result, struct arena *a)
-{
-    static const char *const counted[][2] = {[COVERAGE_FILES] = {"files", "file"},
-                                             [COVERAGE_WRITES] = {"directories", "directory"},
-                                             [COVERAGE_PORTS] = {"ports", "port"}};
-    uint64_t count = value_number(result, counted[topic][0]);
-    const char *gap = value_text(result, "gap");
-    const char *text = arena_printf(a, "%" PRIu64 " %s", count, counted[topic][count == 1]);
-    enum coverage_outcome outcome = count > 0 ? COVERAGE_PASSED : COVERAGE_NOT_NEEDED;
-
-    for (unsigned i = 0; i < e->findings.count; i++) {
-        const struct file_finding *f = &e->findings.items[i];
-
-        if (f->kind != FILE_FINDING_UNFIT || f->topic != topic)
-            continue;
-        if (f->is_confirmed)
-            coverage_note(k->config->coverage, e->id, topic, COVERAGE_FAULT, f->text);
-        else /* Until the second look, the topic has neither passed nor failed. */
-            coverage_forget(k->config->coverage, e->id, topic);
+    drop_unstored(e);
+    bytes_append(&e->unstored, bytes, len);
+    comparer_of(e)->unstored_bytes += len;
+    e->digest = digest;
+    if (digest == 0) {
+        e->is_complete = false;
+        check_job_forget(e->survey.job);
         return;
     }
-    if (gap[0] != '\0' && topic != COVERAGE_PORTS) {
-        outcome = COVERAGE_NOT_POSSIBLE;
-        text = count > 0 ? arena_printf(a, "%s passed, but %s", text, gap) : gap;
-    } else if (count == 0) {
-        text = arena_printf(a, "its start has used no %s", counted[topic][0]);
-    }
-    coverage_note(k->config->coverage, e->id, topic, outcome, text);
+    free(e->why_none);
+    e->why_none = nullptr;
 }
 
-/* The copies of a set may well have configurations of their own, so contents do not count. */
-static struct file_findings parse_findings(const struct comparer *k, const struct resource *r,
-                                           const struct value *result)
+/* Drop a specification that cannot be used, and ask for another. */
+static void lose_specification(struct comparison *e, uint64_t ask_in_ms)
 {
-    unsigned count = k->finding_count < FINDINGS_MAX ? FILE_FINDINGS_PER_RESOURCE_MAX : 1;
-    struct file_findings all = file_findings_from_survey(result, k->config->self, count),
-                         kept = {0};
-
-    for (unsigned i = 0; i < all.count; i++)
-        if (all.items[i].kind == FILE_FINDING_UNFIT || r->original == NULL)
-            file_findings_add(&kept, &all.items[i]);
-    file_findings_release(&all);
-    return kept;
-}
-
-static void log_change(const struct resource *r, const struct compared *e, bool was_unfit)
-{
-    const struct file_finding *unfit = find_first(&e->findings, FILE_FINDING_UNFIT, true);
-
-    if (unfit != NULL && !was_unfit)
-        log_info("standby", "comparison of files: %s may not work on this node: %s", r->name,
-                 unfit->text);
-    else if (unfit == NULL && was_unfit)
-        log_info("standby", "comparison of files: this node has what %s needs again", r->name);
-}
-
-static void record_findings(struct comparer *k, struct compared *e, const struct resource *r,
-                            struct file_findings found, bool is_fresh)
-{
-    uint64_t now_ms = uv_now(k->config->loop);
-    bool is_second_look = is_fresh && e->found_ms != 0 && now_ms >= e->found_ms + CONFIRM_MS;
-    bool was_unfit = find_first(&e->findings, FILE_FINDING_UNFIT, true) != NULL;
-
-    if (!file_findings_confirm(&found, &e->findings, is_second_look))
-        e->found_ms = 0;
-    else if (e->found_ms == 0 || is_second_look)
-        e->found_ms = now_ms;
-    if (replace_findings(k, e, found)) {
-        e->changed_ms = now_ms;
-        log_change(r, e, was_unfit);
-        k->hooks.changed(e->id,
-                         was_unfit && e->compared_digest == e->job_digest &&
-                             find_first(&e->findings, FILE_FINDING_UNFIT, false) == NULL,
-                         k->hooks.data);
-    }
-    e->compared_digest = e->job_digest;
-    if (e->findings.count > 0 && e->found_ms == 0 && e->due_ms > now_ms + FINDINGS_MS &&
-        now_ms < e->changed_ms + FINDINGS_ARE_NEW_MS)
-        e->due_ms = now_ms + FINDINGS_MS - now_ms % FINDINGS_MS;
+    set_specification(e, 0, nullptr, 0);
+    e->is_outdated = true;
+    e->ask_at_ms = now_ms(e) + ask_in_ms;
 }
 
 /* ------------------------------------------------------------------ comparing */
 
-static void end_fresh_look(struct compared *e)
+static void note_all(struct check_job *job, enum result_kind kind, const char *text)
 {
-    e->fresh = FRESH_NONE;
-    e->is_refreshing = false;
+    struct check_result one = {.kind = kind, .text = text};
+
+    for (enum check_id check = CHECK_FILES; check <= CHECK_PORTS; check++)
+        check_job_record(job, check, &(struct check_results){&one, 1, 1});
 }
 
-static void ask_afresh(struct comparer *k, struct compared *e)
+/* Go on with a run after the owner has answered, or without asking it. */
+static void compare(struct comparison *e)
 {
-    e->fresh = FRESH_TO_ASK;
-    e->fresh_until_ms = uv_now(k->config->loop) + FRESH_WAIT_MS;
-    comparer_want_ask(k, e, true);
-}
+    struct check_job *job = e->survey.job;
 
-static void drop_unstored(struct comparer *k, struct compared *e)
-{
-    k->unstored_bytes -= e->unstored.len;
-    bytes_release(&e->unstored);
-}
-
-void comparer_set_specification(struct comparer *k, struct compared *e, uint64_t digest,
-                                const uint8_t *bytes, size_t len)
-{
-    drop_unstored(k, e);
-    bytes_append(&e->unstored, bytes, len);
-    k->unstored_bytes += len;
-    e->digest = digest;
-    e->due_ms = 0;
-    if (digest == 0) {
-        forget_results(k, e);
-        return;
-    }
-    free(e->why_none);
-    e->why_none = NULL;
-}
-
-/* Drop a specification that cannot be used, and ask for another. */
-static void lose_specification(struct comparer *k, struct compared *e, uint64_t ask_in_ms)
-{
-    comparer_set_specification(k, e, 0, NULL, 0);
-    e->ask_at_ms = uv_now(k->config->loop) + ask_in_ms;
-}
-
-static void note_missing_specification(const struct comparer *k, const struct compared *e,
-                                       const struct resource *r)
-{
-    if (e->is_needless)
-        note_all_topics(k, e, COVERAGE_NOT_NEEDED, "the owner runs on the same machine");
-    else if (e->why_none != NULL)
-        note_all_topics(k, e, COVERAGE_NOT_POSSIBLE, e->why_none);
-    else if (comparer_find_source(k, r) == NULL)
-        note_all_topics(k, e, COVERAGE_NOT_POSSIBLE,
-                        "this node knows of no successful start with the present settings");
-}
-
-static void queue_comparison(struct comparer *k, struct compared *e, const struct resource *r)
-{
-    uint64_t now_ms = uv_now(k->config->loop);
-
-    e->due_ms = now_ms + ROUTINE_MS - now_ms % ROUTINE_MS; /* One process serves all. */
     if (e->digest != 0) {
-        survey_queue_add(k->queue, &e->job, e->id, e->is_refreshing);
+        survey_queue_add(comparer_of(e)->queue, &e->survey, job->is_answering);
         return;
     }
-    if (e->fresh == FRESH_TO_ASK || e->fresh == FRESH_ASKING)
-        return;
-    replace_findings(k, e, (struct file_findings){0});
-    e->found_ms = 0;
-    e->is_complete = false;
-    note_missing_specification(k, e, r);
-    if (e->fresh == FRESH_TO_COMPARE)
-        end_fresh_look(e);
+    if (job->has_fault)
+        check_job_forget(job);
+    if (e->is_needless)
+        note_all(job, RESULT_NOT_NEEDED, "the owner runs on the same machine");
+    else if (e->why_none != nullptr)
+        note_all(job, RESULT_NOT_POSSIBLE, e->why_none);
+    else if (find_source(job, check_job_resource(job)) == nullptr)
+        note_all(job, RESULT_NOT_POSSIBLE,
+                 "this node knows of no successful start with the present settings");
+    check_job_finish(job);
 }
 
-void comparer_on_asked(struct comparer *k, struct compared *e)
+static bool write_request(struct survey_job *survey, struct sink *s)
 {
-    const struct resource *r = cluster_resource(state_of(k), e->id);
+    struct comparison *e = (struct comparison *)survey;
+    const struct resource *r = check_job_resource(survey->job);
 
-    if (e->fresh == FRESH_ASKING)
-        e->fresh = FRESH_TO_COMPARE;
-    if (r != NULL && (e->fresh == FRESH_TO_COMPARE || e->due_ms == 0 || e->digest == 0))
-        queue_comparison(k, e, r);
-}
-
-static bool write_job(struct survey_job *job, struct sink *s, void *data)
-{
-    struct comparer *k = data;
-    struct compared *e = (struct compared *)job;
-    const struct resource *r = cluster_resource(state_of(k), e->id);
-    bool is_possible = e->digest != 0 && is_to_be_compared(k, e, r);
-
-    if (e->fresh == FRESH_TO_COMPARE || e->fresh == FRESH_COMPARING)
-        e->fresh = FRESH_COMPARING;
-    if (!is_possible && e->fresh == FRESH_COMPARING)
-        end_fresh_look(e);
-    if (!is_possible)
+    if (e->digest == 0 || !is_to_be_compared(survey->job, r)) {
+        check_job_finish(survey->job);
         return false;
-    e->job_digest = e->digest;
+    }
+    e->compared_digest = e->digest;
     sink_map_begin(s);
-    survey_write_terms(state_of(k), r, e->described_by, true, s);
+    survey_write_terms(check_job_cluster(survey->job), r, e->described_by, true, s);
     if (e->unstored.len > 0)
         sink_kv_bin(s, "specification", e->unstored.data, e->unstored.len);
     sink_end(s);
     return true;
 }
 
-/* A file that hangs the comparison would hang the service's start, too. */
-static void record_failure(struct comparer *k, struct compared *e, const struct resource *r)
+/* The copies of a set may have configurations of their own, and a running one also has an identity,
+ * a role and data of its own. */
+static bool defect_applies(const struct check_job *job, const struct resource *r,
+                           enum result_kind kind)
 {
-    static char text[] = "reading the files that the service needs hangs or fails";
-    const struct file_finding hang = {.node = k->config->self,
-                                      .resource = e->id,
-                                      .topic = COVERAGE_FILES,
-                                      .is_confirmed = true,
-                                      .path = (char[]){""},
-                                      .text = text};
-    struct file_findings found = {0};
+    return r->original == nullptr || kind == RESULT_NOT_SAME ||
+           (result_spoils_takeover(kind) &&
+            !resource_is_active_on_node(r, check_job_config(job)->self));
+}
+
+static void record_part(struct check_job *job, enum check_id check, const struct value *answer,
+                        const struct check_results *defects)
+{
+    static const char *const counted[][2] = {[CHECK_FILES] = {"files", "file"},
+                                             [CHECK_WRITES] = {"directories", "directory"},
+                                             [CHECK_PORTS] = {"ports", "port"}};
+    [[gnu::cleanup(check_results_release)]] struct check_results found = {};
+    [[gnu::cleanup(arena_release)]] struct arena a = {};
+    const struct resource *r = check_job_resource(job);
+    uint64_t count = value_number(answer, counted[check][0]);
+    const char *gap = check != CHECK_PORTS ? value_text(answer, "gap") : "";
+    struct check_result whole = {
+        .kind = RESULT_PASSED,
+        .text = arena_printf(&a, "%" PRIu64 " %s", count, counted[check][count == 1])};
+
+    RESULTS_EACH (defect, defects)
+        if (defect->check == check && defect_applies(job, r, defect->kind))
+            check_results_append(&found, defect);
+    if (resource_is_active_on_node(r, check_job_config(job)->self)) {
+        whole.kind = check == CHECK_FILES ? RESULT_PASSED : RESULT_NOT_NEEDED;
+        whole.text = "of a running copy, only SameFiles are compared";
+    } else if (gap[0] != '\0') {
+        whole.kind = RESULT_NOT_POSSIBLE;
+        whole.text = count > 0 ? arena_printf(&a, "%s passed, but %s", whole.text, gap) : gap;
+    } else if (count == 0) {
+        whole.kind = RESULT_NOT_NEEDED;
+        whole.text = arena_printf(&a, "its start has used no %s", counted[check][0]);
+    }
+    if (found.count == 0)
+        check_results_append(&found, &whole);
+    check_job_record(job, check, &found);
+}
+
+static void record_answer(struct comparison *e, const struct value *answer)
+{
+    [[gnu::cleanup(check_results_release)]] struct check_results defects =
+        survey_read_defects(answer);
+
+    if (!e->stays_in_memory || comparer_of(e)->unstored_bytes > UNSTORED_BYTES_MAX / 2)
+        drop_unstored(e);
+    e->is_complete = value_text(answer, "gap")[0] == '\0';
+    for (enum check_id check = CHECK_FILES; check <= CHECK_PORTS; check++)
+        record_part(e->survey.job, check, answer, &defects);
+}
+
+/* A file that hangs the comparison would hang the service's start, too. A failure shows no repair,
+ * so the defects that are known stay. */
+static void record_failure(struct comparison *e)
+{
+    struct check_job *job = e->survey.job;
 
     e->is_complete = false;
-    note_all_topics(k, e, COVERAGE_NOT_POSSIBLE, "the program that compares them fails or hangs");
-    e->found_ms = 0;
-    if (e->job.stalls < STALLS_MAX)
-        return;
-    bool was_unfit = find_first(&e->findings, FILE_FINDING_UNFIT, true) != NULL;
-
-    file_findings_add(&found, &hang);
-    replace_findings(k, e, found);
-    log_change(r, e, was_unfit);
+    if (!job->has_fault)
+        note_all(job, RESULT_NOT_POSSIBLE, "the program that compares them fails or hangs");
+    if (e->survey.stalls > 0)
+        check_job_note(job, RESULT_UNFIT,
+                       "reading the files that the service needs hangs or fails");
 }
 
-static void on_compared(struct survey_job *job, const struct value *result, void *data)
+static void on_compared(struct survey_job *survey, const struct value *answer)
 {
-    struct comparer *k = data;
-    struct compared *e = (struct compared *)job;
-    const struct resource *r = cluster_resource(state_of(k), e->id);
-    bool is_fresh = e->fresh == FRESH_COMPARING;
-    bool counts = e->job_digest != 0 && e->job_digest == e->digest && is_to_be_compared(k, e, r);
-    bool is_lost = counts && result != NULL && value_number(result, "digest") != e->digest;
+    struct comparison *e = (struct comparison *)survey;
+    struct check_job *job = survey->job;
+    bool counts = e->compared_digest != 0 && e->compared_digest == e->digest &&
+                  is_to_be_compared(job, check_job_resource(job));
+    bool is_lost = counts && answer != nullptr && value_number(answer, "digest") != e->digest;
 
     if (is_lost && e->unstored.len == 0) {
-        /* The disk may be full, which is just what the findings are about. So they stay. */
+        /* The disk may be full, which is just what the defects are about. So they stay. */
         e->digest = 0;
         e->stays_in_memory = true;
-        ask_afresh(k, e);
+        DL_APPEND2(comparer_of(e)->to_ask, e, ask_prev, ask_next);
         return;
     }
-    if (is_fresh)
-        end_fresh_look(e);
-    if (!counts)
-        return;
-    if (is_lost || (result == NULL && e->unstored.len > 0 && job->stalls == 0))
-        lose_specification(k, e, ROUTINE_MS);
-    if (is_lost || result == NULL) {
-        record_failure(k, e, r);
-        return;
-    }
-    [[gnu::cleanup(arena_release)]] struct arena a = {0};
-
-    if (!e->stays_in_memory || k->unstored_bytes > UNSTORED_BYTES_MAX / 2)
-        drop_unstored(k, e);
-    e->is_complete = value_text(result, "gap")[0] == '\0';
-    record_findings(k, e, r, parse_findings(k, r, result), is_fresh);
-    for (enum coverage_topic topic = COVERAGE_FILES; topic <= COVERAGE_PORTS; topic++)
-        note_topic(k, e, topic, result, &a);
+    if (is_lost || (counts && answer == nullptr && e->unstored.len > 0 && survey->stalls == 0))
+        lose_specification(e, check_table[CHECK_FILES].period_ms);
+    if (counts && (is_lost || answer == nullptr))
+        record_failure(e);
+    else if (counts)
+        record_answer(e, answer);
+    if (now_ms(e) < job->changed_ms + DEFECTS_ARE_NEW_MS)
+        check_job_finish(job);
+    else
+        check_job_finish_with_period(job, check_table[CHECK_FILES].period_ms);
 }
 
-static const struct survey_plan plan = {"compare-files", write_job, on_compared};
+/* ----------------------------------------------------------- asking the owners */
 
-/* ------------------------------------------------------------------ resources */
-
-static struct compared *find_or_add(struct comparer *k, uint64_t id)
+static const struct value *find_item(const struct value *result, uint64_t id)
 {
-    struct compared *e = comparer_find(k, id);
-
-    if (e == NULL) {
-        e = xcalloc(1, sizeof *e);
-        e->id = id;
-        HASH_ADD(hh, k->resources, id, sizeof e->id, e);
-    }
-    e->pass = k->pass;
-    return e;
+    VALUE_EACH (item, value_get(result, "resources"))
+        if (value_number(item, "id") == id)
+            return item;
+    return nullptr;
 }
 
-static void follow_settings(struct comparer *k, struct compared *e, const struct resource *r)
+static bool take_specification(struct comparison *e, uint32_t node, const struct value *item)
 {
-    uint64_t changed_index = r->group->changed_index + resource_definition(r)->changed_index;
+    const struct resource *r = check_job_resource(e->survey.job);
+    uint64_t digest = value_number(item, "digest");
+    const uint8_t *bytes = nullptr;
+    size_t len = 0;
 
-    if (changed_index == e->changed_index)
-        return;
-    e->changed_index = changed_index;
-    e->due_ms = 0; /* The accepted paths or the group's mounts may have changed. */
-    if (e->digest == 0 || e->settings != survey_settings(r))
-        lose_specification(k, e, 0);
-}
-
-static void ask_if_due(struct comparer *k, struct compared *e, const struct resource *r)
-{
-    const struct resource *source = comparer_find_source(k, r);
-    uint64_t now_ms = uv_now(k->config->loop);
-    bool is_due = !e->is_asking && now_ms >= e->ask_at_ms;
-
-    if (e->fresh == FRESH_NONE && e->found_ms != 0 && now_ms >= e->found_ms + CONFIRM_MS)
-        ask_afresh(k, e);
-    if (e->fresh == FRESH_TO_ASK)
-        comparer_want_ask(k, e, true);
-    if (source == NULL)
-        return;
-    uint64_t announced = k->hooks.announced(source->group->owner, source->id, k->hooks.data);
-
-    if (announced != 0 && announced == e->digest)
-        is_due = false;
-    if (is_due || source->operation != e->source_run ||
-        (announced != e->announced && announced != e->digest))
-        comparer_want_ask(k, e, true);
-    e->source_run = source->operation;
-    e->announced = announced;
-}
-
-/* A start on this node makes the running comparison void, since it may take the ports. The findings
- * stay until the start has disproved them, and the specification until this run has a better one.
- */
-static void rest(struct comparer *k, struct compared *e, const struct resource *r)
-{
-    bool is_starting = r->state == RESOURCE_ONLINE_PENDING && r->group->owner == k->config->self;
-
-    if (!is_starting && e->due_ms + e->compared_digest + e->findings.count != 0)
-        forget_results(k, e);
-    if (e->unstored.len > 0)
-        lose_specification(k, e, 0);
-    e->job_digest = e->due_ms = 0;
-    end_fresh_look(e);
-    comparer_want_ask(k, e, false);
-}
-
-void comparer_visit(struct comparer *k, const struct resource *r, uint64_t own_digest)
-{
-    if (own_digest == 0 && comparer_find(k, r->id) == NULL && !node_could_take_over(k, r))
-        return;
-    struct compared *e = find_or_add(k, r->id);
-
-    follow_settings(k, e, r);
-    if (own_digest != 0 && own_digest != e->digest) { /* Describing has stored it. */
-        comparer_set_specification(k, e, own_digest, NULL, 0);
-        e->settings = survey_settings(r);
-        e->described_by = k->config->self;
-    }
-    if (!is_to_be_compared(k, e, r)) {
-        rest(k, e, r);
-        return;
-    }
-    ask_if_due(k, e, r);
-    if (uv_now(k->config->loop) >= e->due_ms)
-        queue_comparison(k, e, r);
-}
-
-void comparer_end_pass(struct comparer *k)
-{
-    struct compared *e, *next;
-
-    HASH_ITER(hh, k->resources, e, next)
-    {
-        if (e->pass == k->pass || !survey_queue_remove(k->queue, &e->job))
-            continue;
-        comparer_want_ask(k, e, false);
-        replace_findings(k, e, (struct file_findings){0});
-        drop_unstored(k, e);
-        survey_queue_prune(k->queue);
-        /* NOLINTNEXTLINE(clang-analyzer-*): it does not follow uthash's links. */
-        HASH_DEL(k->resources, e);
-        free(e->why_none);
-        free(e);
-    }
-    k->pass++;
-}
-
-void comparer_run(struct comparer *k)
-{
-    comparer_ask_owners(k);
-    survey_queue_run(k->queue);
-}
-
-bool comparer_tick(struct comparer *k)
-{
-    comparer_run(k);
-    bool changed = k->changed;
-
-    k->changed = false;
-    return changed;
-}
-
-void comparer_add_findings(const struct comparer *k, struct file_findings *to)
-{
-    for (const struct compared *e = k->resources; e != NULL; e = e->hh.next)
-        for (unsigned i = 0; i < e->findings.count; i++)
-            if (e->findings.items[i].is_confirmed)
-                file_findings_add(to, &e->findings.items[i]);
-}
-
-/* ----------------------------------------------------------------- on request */
-
-bool comparer_is_complete(const struct comparer *k, uint64_t resource)
-{
-    const struct compared *e = comparer_find(k, resource);
-
-    return e != NULL && e->is_complete;
-}
-
-void comparer_recheck(struct comparer *k, uint64_t resource)
-{
-    struct compared *e = comparer_find(k, resource);
-
-    if (e != NULL && e->findings.count > 0)
-        e->due_ms = 0;
-}
-
-bool comparer_refresh(struct comparer *k, const struct resource *r)
-{
-    if (k->closing || !node_could_take_over(k, r))
+    if (r == nullptr || value_number(item, "settings") != survey_settings(r) ||
+        (digest != e->digest && !value_get_bin(item, "specification", &bytes, &len)))
         return false;
-    struct compared *e = find_or_add(k, r->id);
-
-    follow_settings(k, e, r);
-    e->wanted_until_ms = uv_now(k->config->loop) + WANTED_MS;
-    e->is_refreshing = true;
-    ask_afresh(k, e);
+    if (digest != e->digest)
+        set_specification(e, digest, bytes, len);
+    e->settings = survey_settings(r);
+    e->described_by = node;
     return true;
 }
 
-const struct file_findings *comparer_refreshed_findings(const struct comparer *k, uint64_t resource)
+/* Use the answer of `node`. Returns false if the owner will have a better one within seconds. */
+static bool use_answer(struct comparison *e, uint32_t node, const struct value *result,
+                       const struct value *item)
 {
-    static const struct file_findings none;
-    const struct compared *e = comparer_find(k, resource);
+    const char *why = value_text_or(item, "why", WHY_BYTES_MAX, nullptr);
 
-    if (e == NULL)
-        return &none;
-    return e->is_refreshing ? NULL : &e->findings;
+    e->is_needless = value_is_true(result, "same_machine");
+    if (value_number(item, "digest") != 0)
+        return take_specification(e, node, item);
+    if (why != nullptr) {
+        free(e->why_none);
+        e->why_none = xasprintf("its start on %s was not observed: %s",
+                                cluster_node_name(check_job_cluster(e->survey.job), node), why);
+        foreign_text_sanitize(e->why_none, strlen(e->why_none) + 1);
+    }
+    if (!e->is_needless && (why == nullptr || value_is_true(item, "again")))
+        return false;
+    set_specification(e, 0, nullptr, 0);
+    return true;
 }
 
-struct comparer *comparer_new(const struct standby_config *config,
-                              const struct comparer_hooks *hooks)
+static void go_on_after_asking(struct comparison *e, bool is_answered, bool will_answer)
 {
+    const struct check_job *job = e->survey.job;
+    bool needs_fresh = job->is_second_look || job->is_answering;
+
+    e->is_outdated |= !is_answered;
+    e->ask_at_ms = now_ms(e) + (is_answered ? ASK_ROUTINE_MS : ASK_AGAIN_MS);
+    e->waits_for_owner =
+        !is_answered && will_answer && needs_fresh && now_ms(e) < job->began_ms + FRESH_WAIT_MS;
+    if (!e->waits_for_owner)
+        compare(e);
+}
+
+static void on_answer(uint32_t code, const char *, const struct value *result, void *data)
+{
+    struct fetch *f = data;
+
+    if (f->comparer->standby->closing)
+        return;
+    for (unsigned i = 0; i < f->count; i++) {
+        struct comparison *e = f->items[i].comparison;
+
+        go_on_after_asking(
+            e, code == 0 && use_answer(e, f->node, result, find_item(result, f->items[i].source)),
+            code == 0);
+    }
+    f->node = 0;
+    comparer_flush(f->comparer);
+}
+
+static bool node_is_being_asked(const struct comparer *k, uint32_t node)
+{
+    for (unsigned i = 0; node != 0 && i < FETCHES_MAX; i++)
+        if (k->fetches[i].node == node)
+            return true;
+    return false;
+}
+
+/* Move the waiting runs of one owner into `f`. Returns the connection; null: there are none. */
+static struct rpc_conn *fill_fetch(struct comparer *k, struct fetch *f)
+{
+    struct rpc_conn *conn = nullptr;
+    struct comparison *e, *next;
+
+    *f = (struct fetch){.comparer = k};
+    DL_FOREACH_SAFE2(k->to_ask, e, next, ask_next)
+    {
+        const struct resource *source =
+            find_source(e->survey.job, check_job_resource(e->survey.job));
+        uint32_t node = source != nullptr ? source->group->owner : 0;
+
+        if (f->count == SPECIFICATIONS_PER_CALL_MAX)
+            break;
+        if (conn != nullptr ? node != f->node : node_is_being_asked(k, node))
+            continue;
+        DL_DELETE2(k->to_ask, e, ask_prev, ask_next);
+        if (conn == nullptr && node != 0)
+            conn = peers_get(k->standby->config.peers, node);
+        if (conn == nullptr) {
+            go_on_after_asking(e, false, false);
+            continue;
+        }
+        e->is_outdated = false;
+        f->node = node;
+        f->items[f->count].comparison = e;
+        f->items[f->count++].source = source->id;
+    }
+    return conn;
+}
+
+static void send_fetch(struct fetch *f, struct rpc_conn *conn)
+{
+    struct message params;
+    struct sink *s = message_begin_map(&params);
+
+    sink_kv_uint(s, "machine", f->comparer->standby->root_directory);
+    sink_kv_array(s, "resources", f->count);
+    for (unsigned i = 0; i < f->count; i++) {
+        sink_map(s, 2);
+        sink_kv_uint(s, "id", f->items[i].source);
+        sink_kv_uint(s, "digest", f->items[i].comparison->digest);
+    }
+    message_call(conn, "peer.specification", &params, ANSWER_MS, on_answer, f);
+}
+
+/* No call is made while too many specifications wait in memory to be stored. */
+void comparer_flush(struct comparer *k)
+{
+    for (struct fetch *f = k->fetches; f < k->fetches + FETCHES_MAX; f++) {
+        if (f->node != 0 || k->to_ask == nullptr || k->unstored_bytes > UNSTORED_BYTES_MAX)
+            continue;
+        struct rpc_conn *conn = fill_fetch(k, f);
+
+        if (conn != nullptr)
+            send_fetch(f, conn);
+    }
+    survey_queue_run(k->queue);
+}
+
+/* -------------------------------------------------------------------- the row */
+
+bool comparison_covers(const struct node *self, const struct resource *r)
+{
+    return survey_covers(r) && node_may_run_resource(self, r);
+}
+
+/* What this node has described as the owner serves it later as a standby. */
+static void follow_own_description(struct comparison *e, const struct resource *r)
+{
+    const struct standby_config *config = check_job_config(e->survey.job);
+    const struct check_results *own = check_record_own(config->record, CHECK_DESCRIPTION, r->id);
+
+    if (own->count == 0 || own->items[0].value == e->digest || survey_settings_are_pending(r))
+        return;
+    set_specification(e, own->items[0].value, nullptr, 0);
+    e->settings = survey_settings(r);
+    e->described_by = config->self;
+}
+
+static void follow_source(struct comparison *e, const struct resource *source)
+{
+    struct check_job *job = e->survey.job;
+    const struct check_result *description =
+        check_results_find(check_record_list(check_job_config(job)->record, CHECK_DESCRIPTION),
+                           source->group->owner, source->id);
+    uint64_t announced = description != nullptr ? description->value : 0;
+
+    if (source->operation != e->source_run ||
+        (announced != e->announced && announced != e->digest)) {
+        e->is_outdated = true;
+        e->ask_at_ms = 0;
+        job->due_ms = 0;
+    }
+    e->source_run = source->operation;
+    e->announced = announced;
+    if (e->is_outdated && !job->is_running && now_ms(e) >= e->ask_at_ms)
+        job->due_ms = 0;
+}
+
+enum check_need comparison_need(struct check_job *job, const struct resource *r)
+{
+    struct comparison *e = comparison_of(job);
+    bool is_starting =
+        r->state == RESOURCE_ONLINE_PENDING && r->group->owner == check_job_config(job)->self;
+
+    e->survey.job = job;
+    /* The accepted paths or the group's mounts may have changed, too. */
+    if (check_job_follow(job, r->group->changed_index + resource_definition(r)->changed_index) &&
+        (e->digest == 0 || e->settings != survey_settings(r)))
+        lose_specification(e, 0);
+    follow_own_description(e, r);
+    if (e->waits_for_owner)
+        DL_APPEND2(comparer_of(e)->to_ask, e, ask_prev, ask_next);
+    e->waits_for_owner = false;
+    if (is_to_be_compared(job, r)) {
+        if (find_source(job, r) != nullptr)
+            follow_source(e, find_source(job, r));
+        return NEED_RUN;
+    }
+    /* A start on this node makes the running comparison void, since it may take the ports. The
+     * defects stay until the start has disproved them. */
+    if (e->unstored.len > 0)
+        lose_specification(e, 0);
+    e->compared_digest = job->due_ms = 0;
+    return is_starting ? NEED_WAIT : NEED_NOTHING;
+}
+
+void comparison_run(struct check_job *job, const struct resource *r)
+{
+    struct comparison *e = comparison_of(job);
+    bool may_be_outdated = e->is_outdated || e->announced == 0 || e->announced != e->digest;
+    bool must_ask =
+        job->is_second_look || job->is_answering || (may_be_outdated && now_ms(e) >= e->ask_at_ms);
+
+    if (must_ask && find_source(job, r) != nullptr)
+        DL_APPEND2(comparer_of(e)->to_ask, e, ask_prev, ask_next);
+    else
+        compare(e);
+}
+
+void comparison_release(struct check_job *job)
+{
+    struct comparison *e = comparison_of(job);
+
+    e->survey.job = job;
+    drop_unstored(e);
+    free(e->why_none);
+    survey_queue_prune(comparer_of(e)->queue);
+}
+
+bool comparison_is_complete(const struct standby *s, uint64_t resource)
+{
+    struct check_job *job = queue_find(s, CHECK_FILES, resource);
+
+    return job != nullptr && comparison_of(job)->is_complete &&
+           comparison_of(job)->compared_digest != 0;
+}
+
+struct comparer *comparer_new(struct standby *s)
+{
+    static const struct survey_plan plan = {CHECK_FILES, "compare-files", write_request,
+                                            on_compared};
     struct comparer *k = xcalloc(1, sizeof *k);
 
-    k->config = config;
-    k->hooks = *hooks;
-    k->queue = survey_queue_new(config, &plan, k);
+    k->standby = s;
+    k->queue = survey_queue_new(&s->config, &plan);
     return k;
 }
 
 void comparer_close(struct comparer *k)
 {
-    k->closing = true;
     survey_queue_close(k->queue);
 }
 
 void comparer_free(struct comparer *k)
 {
-    k->pass++;
-    comparer_end_pass(k);
     survey_queue_free(k->queue);
     free(k);
 }

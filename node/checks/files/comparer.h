@@ -1,56 +1,53 @@
-/* A standby's side of the comparison of files (exchange.h): fetches the specifications of the
- * services that this node may have to start, and compares this node with them.
+/* CHECK_FILES, which also makes CHECK_WRITES and CHECK_PORTS: compares this node with the
+ * specification that a service's owner has made of it (describer.h). A run asks the owner if that
+ * is needed, and then compares. Calls and processes serve many resources at once.
  *
- * Invariant: a finding is published only if two comparisons, CONFIRM_MS apart, have made it, and
- * the owner was asked for a fresh description between them. Why: a change that reaches the nodes a
- * few seconds apart, or an owner's description that is out of date, cannot survive both. If the
- * owner cannot answer, its last specification is all that is known, and counts.
+ * Invariant: the second look that confirms a defect begins by asking the owner for a fresh
+ * description. Why: a change that reaches the nodes a few seconds apart, or a description that is
+ * out of date, cannot survive both looks. If the owner cannot answer, its last specification is all
+ * that is known, and counts.
  *
  * Invariant: a specification is used only while the resource has the settings that it was made
  * under (survey_settings()), and while no owner has said that it cannot describe a newer run.
- * Otherwise nothing could ever clear a finding that is no longer true. Loop thread. */
+ * Otherwise nothing could ever clear a defect that is no longer true. Loop thread. */
 #ifndef HOLDFAST_NODE_CHECKS_FILES_COMPARER_H
 #define HOLDFAST_NODE_CHECKS_FILES_COMPARER_H
 
-#include "node/checks/files/file_findings.h"
-#include "node/checks/standby.h"
+#include "base/bytes.h"
+#include "node/checks/files/survey_queue.h"
 
-struct comparer;
-
-struct comparer_hooks {
-    uint64_t machine; /* Identifies this node's file system, for peer.specification. */
-    /* Get the digest that `node` has last announced for a resource; 0: none. */
-    uint64_t (*announced)(uint32_t node, uint64_t resource, void *data);
-    /* Called when the confirmed findings of a resource have changed. `is_repaired`: the last
-     * "unfit" one has gone, although the specification is the same. */
-    void (*changed)(uint64_t resource, bool is_repaired, void *data);
-    void *data;
+struct comparison {
+    struct survey_job survey; /* First, so that a survey job is a struct comparison. */
+    /* The specification. It is in `unstored` until a process has stored it. */
+    uint64_t digest; /* 0: there is none. */
+    uint64_t settings;
+    uint32_t described_by;
+    struct bytes unstored;
+    bool stays_in_memory; /* The stored specification was lost before. */
+    char *why_none;       /* Owned; the owner's reason for having none, or null. */
+    bool is_needless;     /* The owner runs on the same machine. */
+    /* Asking for it. */
+    uint64_t source_run, announced; /* The running resource as of the last visit. */
+    uint64_t ask_at_ms;
+    bool is_outdated;     /* The owner may have another specification by now. */
+    bool waits_for_owner; /* The run asks again at the next tick. */
+    struct comparison *ask_prev, *ask_next;
+    /* Comparing. */
+    uint64_t compared_digest; /* The digest in the running process; 0: its result is void. */
+    bool is_complete;
 };
 
-struct comparer *comparer_new(const struct standby_config *config, /* Borrowed. */
-                              const struct comparer_hooks *hooks);
+struct comparer *comparer_new(struct standby *s);
 void comparer_close(struct comparer *k);
 void comparer_free(struct comparer *k); /* Call after the event loop has exited. */
+/* Make the calls and start the process for which runs are waiting. */
+void comparer_flush(struct comparer *k);
 
-/* Look at a resource, and queue what is due. `own_digest` is the result of describer_visit(). */
-void comparer_visit(struct comparer *k, const struct resource *r, uint64_t own_digest);
-/* Call this when all resources have been visited. It forgets those that were not. */
-void comparer_end_pass(struct comparer *k);
-/* Start what is due. Returns whether the findings have changed since the last call. */
-bool comparer_tick(struct comparer *k);
-void comparer_add_findings(const struct comparer *k, struct file_findings *to); /* If confirmed. */
-
+bool comparison_covers(const struct node *self, const struct resource *r);
+enum check_need comparison_need(struct check_job *job, const struct resource *r);
+void comparison_run(struct check_job *job, const struct resource *r);
+void comparison_release(struct check_job *job);
 /* Return whether the last comparison of a resource has left nothing out. */
-bool comparer_is_complete(const struct comparer *k, uint64_t resource);
-/* Compare a resource at the next tick if it has findings. */
-void comparer_recheck(struct comparer *k, uint64_t resource);
-/* Have `r` compared with a fresh description, even if it is offline. Returns false if this node is
- * no standby of it. comparer_run() starts that work without waiting for a tick. */
-bool comparer_refresh(struct comparer *k, const struct resource *r);
-void comparer_run(struct comparer *k);
-/* Get the findings of the last comparison of a resource, confirmed or not; NULL while a refresh is
- * under way. Borrowed until the next loop iteration. */
-const struct file_findings *comparer_refreshed_findings(const struct comparer *k,
-                                                        uint64_t resource);
+bool comparison_is_complete(const struct standby *s, uint64_t resource);
 
 #endif

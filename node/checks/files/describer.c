@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 #include <sys/param.h>
-#include <uthash.h>
 #include <utlist.h>
 
 #include "base/clock.h"
@@ -11,13 +10,11 @@
 #include "groupmgr/state/resources/sets.h"
 #include "net/rpc/rpc.h"
 #include "node/checks/files/recorder.h"
-#include "node/checks/files/survey_queue.h"
 #include "node/checks/files/survey_terms.h"
+#include "node/checks/standby_private.h"
 #include "node/replica/replica.h"
 
 enum {
-    ROUTINE_MS = 30000,
-    CONFIRM_MS = 5000,
     /* A process is Online before it has read its files. A run must have lasted this long before it
      * specifies anything, and longer after a failure, since it may be about to fail again. */
     SETTLE_MS = 2000,
@@ -26,24 +23,6 @@ enum {
     CALLS_MAX = 2 * NODES_MAX,
     ANSWER_BYTES_MAX = 1 << 20, /* An answer ends with the specification that exceeds this. */
     ALL_ANSWERS_BYTES_MAX = 8 << 20,
-    RESOURCES_WITH_ALL_FINDINGS_MAX = 256,
-};
-
-/* A resource that runs, or has run, on this node. */
-struct described {
-    struct survey_job job; /* First, so that a job is a struct described. */
-    uint64_t id, pass;
-    uint64_t run, online_ms; /* The `operation` that was last seen Online, and since when. */
-    uint64_t started_run,
-        started_ms;   /* The wall time at which that run was ordered, at the earliest. */
-    uint64_t job_run; /* The run that the last process was asked to describe. */
-    uint64_t record_version, changed_index;
-    uint64_t due_ms;
-    uint64_t digest; /* Of the last description of this run; 0: there is none. */
-    bool has_standby;
-    struct file_findings findings;
-    uint64_t found_ms; /* When the oldest unconfirmed finding was made; 0: there is none. */
-    UT_hash_handle hh;
 };
 
 /* A call of peer.specification that waits for descriptions. */
@@ -60,43 +39,22 @@ struct call {
 };
 
 struct describer {
-    const struct standby_config *config;
     struct survey_queue *queue;
-    struct described *resources; /* Hash table, keyed by resource id. */
     struct call *calls;
-    uint64_t pass;
-    bool closing, changed;
 };
 
-static const struct resource *find_resource(const struct describer *d, uint64_t id)
+static struct described *described_of(struct check_job *job)
 {
-    return cluster_resource(replica_cluster(d->config->replica), id);
-}
+    struct described *e = (void *)job->state;
 
-static bool is_online_here(const struct describer *d, const struct resource *r)
-{
-    return r != NULL && r->state == RESOURCE_ONLINE && r->group->owner == d->config->self;
-}
-
-static void forget_description(struct describer *d, struct described *e)
-{
-    d->changed |= e->digest != 0 || e->findings.count > 0;
-    e->digest = e->due_ms = e->found_ms = 0;
-    file_findings_release(&e->findings);
-}
-
-static struct described *find_or_add(struct describer *d, const struct resource *r)
-{
-    struct described *e;
-
-    HASH_FIND(hh, d->resources, &r->id, sizeof r->id, e);
-    if (e == NULL) {
-        e = xcalloc(1, sizeof *e);
-        e->id = r->id;
-        HASH_ADD(hh, d->resources, id, sizeof e->id, e);
-    }
-    e->pass = d->pass;
+    e->survey.job = job;
     return e;
+}
+
+static bool is_online_here(const struct check_job *job, const struct resource *r)
+{
+    return r != NULL && r->state == RESOURCE_ONLINE &&
+           r->group->owner == check_job_config(job)->self;
 }
 
 /* The state has only the time at which a resource came Online. This is the earliest time at which
@@ -108,28 +66,27 @@ static uint64_t earliest_start_ms(const struct resource *r)
 
 static uint64_t get_start_ms(const struct resource *r, void *data)
 {
-    const struct describer *d = data;
-    const struct described *e;
+    struct check_job *job = queue_find(data, CHECK_DESCRIPTION, r->id);
+    const struct described *e = job != NULL ? described_of(job) : NULL;
 
-    HASH_FIND(hh, d->resources, &r->id, sizeof r->id, e);
     return e != NULL && e->started_run == r->operation ? e->started_ms : earliest_start_ms(r);
 }
 
-/* Get the entry of `r`, which is Online here. */
-static struct described *track_run(struct describer *d, const struct resource *r)
+/* Follow the run of `r`, which is Online here. */
+static void track_run(struct check_job *job, const struct resource *r)
 {
-    struct described *e = find_or_add(d, r);
+    struct described *e = described_of(job);
 
     if (e->started_run != r->operation && clock_wall_ms() < r->since_ms + UNSEEN_START_MS) {
         e->started_run = r->operation;
         e->started_ms = r->since_ms - UNSEEN_START_MS;
     }
     if (e->run != r->operation) {
-        forget_description(d, e);
+        check_job_forget(job);
+        job->due_ms = 0;
         e->run = r->operation;
-        e->online_ms = uv_now(d->config->loop);
+        e->online_ms = uv_now(check_job_config(job)->loop);
     }
-    return e;
 }
 
 struct obstacle {
@@ -137,23 +94,54 @@ struct obstacle {
     bool passes;
 };
 
-static struct obstacle find_obstacle(const struct describer *d, const struct described *e,
-                                     const struct resource *r)
+static const char *why_unobserved(const struct check_job *job, const struct resource *r)
 {
-    if (e == NULL || !is_online_here(d, r) || e->run != r->operation)
+    return recorder_observes_type(r) ? recorder_why_unobserved(check_job_config(job)->recorder, r)
+                                     : NULL;
+}
+
+/* `job` may be NULL. */
+static struct obstacle find_obstacle(struct check_job *job)
+{
+    const struct resource *r = job != NULL ? check_job_resource(job) : NULL;
+
+    if (r == NULL || !is_online_here(job, r) || described_of(job)->run != r->operation)
         return (struct obstacle){"it is not Online there", true};
-    bool needs_record = recorder_observes_type(r);
-    const char *why = needs_record ? recorder_why_unobserved(d->config->recorder, r) : NULL;
+    bool awaits_record = recorder_observes_type(r) && why_unobserved(job, r) == NULL &&
+                         recorder_record_version(check_job_config(job)->recorder, r->id) == 0;
     uint64_t settle_ms = r->failures > 0 ? SETTLE_AFTER_FAILURE_MS : SETTLE_MS;
 
-    if (why != NULL)
-        return (struct obstacle){why, false};
     if (survey_settings_are_pending(r))
         return (struct obstacle){"its settings have changed since it was started", false};
-    if (uv_now(d->config->loop) < e->online_ms + settle_ms ||
-        (needs_record && recorder_record_version(d->config->recorder, r->id) == 0))
+    if (uv_now(check_job_config(job)->loop) < described_of(job)->online_ms + settle_ms ||
+        awaits_record)
         return (struct obstacle){"it has only just started", true};
     return (struct obstacle){0};
+}
+
+static bool is_on_other_machine(const struct standby *s, const struct node *n)
+{
+    const struct check_result *root =
+        check_results_find(check_record_list(s->config.record, CHECK_ROOT_DIRECTORY), n->id, 0);
+
+    return n->id != s->config.self && root != NULL &&
+           (root->value != s->root_directory || root->value == 0);
+}
+
+static bool is_compared_elsewhere(const struct check_job *job, const struct resource *r)
+{
+    const struct cluster *c = check_job_cluster(job);
+
+    if (survey_find_source(c, r) != r)
+        return false;
+    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
+        const struct resource *there =
+            r->original != NULL ? clone_instance_on_node(r->original, n->id) : r;
+
+        if (there != NULL && is_on_other_machine(job->standby, n) && survey_compares_on(n, there))
+            return true;
+    }
+    return false;
 }
 
 /* ---------------------------------------------------------------------- calls */
@@ -175,15 +163,15 @@ static bool answer_has_space(const struct describer *d, const struct call *k)
     return k->answer.bytes.len < ANSWER_BYTES_MAX && all < ALL_ANSWERS_BYTES_MAX;
 }
 
-static void write_description(const struct describer *d, struct call *k, const struct awaited *item,
-                              const struct value *result)
+static void write_description(const struct check_job *job, struct call *k,
+                              const struct awaited *item, const struct value *result)
 {
     uint64_t digest = value_number(result, "digest");
     const uint8_t *specification = NULL;
     size_t len = 0;
 
     if (digest != item->known_digest &&
-        (!answer_has_space(d, k) ||
+        (!answer_has_space(job->standby->describer, k) ||
          !value_get_bin(result, "specification", &specification, &len))) {
         write_obstacle(item->id, (struct obstacle){"its owner is busy", true}, k->out);
         return;
@@ -191,7 +179,7 @@ static void write_description(const struct describer *d, struct call *k, const s
     sink_map_begin(k->out);
     sink_kv_uint(k->out, "id", item->id);
     sink_kv_uint(k->out, "digest", digest);
-    sink_kv_uint(k->out, "settings", survey_settings(find_resource(d, item->id)));
+    sink_kv_uint(k->out, "settings", survey_settings(check_job_resource(job)));
     if (specification != NULL)
         sink_kv_bin(k->out, "specification", specification, len);
     sink_end(k->out);
@@ -205,11 +193,13 @@ static void send_answer(struct describer *d, struct call *k)
     free(k);
 }
 
-/* Answer the items for resource `id`: all with an obstacle, or those that were asked before the
- * process that has printed `result` began. */
-static void answer_items(struct describer *d, uint64_t id, struct obstacle obstacle,
+/* Answer the items for the resource of `job`: all with an obstacle, or those that were asked before
+ * the process that has printed `result` began. */
+static void answer_items(const struct check_job *job, struct obstacle obstacle,
                          const struct value *result)
 {
+    struct describer *d = job->standby->describer;
+    uint64_t id = job->resource;
     struct call *k, *next;
 
     LL_FOREACH_SAFE(d->calls, k, next)
@@ -220,7 +210,7 @@ static void answer_items(struct describer *d, uint64_t id, struct obstacle obsta
             if (obstacle.why != NULL)
                 write_obstacle(id, obstacle, k->out);
             else
-                write_description(d, k, item, result);
+                write_description(job, k, item, result);
             item->id = 0;
             k->open--;
         }
@@ -229,53 +219,66 @@ static void answer_items(struct describer *d, uint64_t id, struct obstacle obsta
     }
 }
 
-void describer_serve(struct describer *d, const struct value *params, struct rpc_request *request)
+static void add_item(struct standby *s, struct call *k, const struct value *asked)
+{
+    uint64_t id = value_number(asked, "id");
+    const struct resource *r = cluster_resource(replica_cluster(s->config.replica), id);
+    struct check_job *job = queue_find_or_add(s, CHECK_DESCRIPTION, r);
+
+    if (job != NULL && is_online_here(job, r))
+        track_run(job, r);
+    if (find_obstacle(job).why != NULL) {
+        write_obstacle(id, find_obstacle(job), k->out);
+        return;
+    }
+    k->items[k->count++] =
+        (struct awaited){.id = id, .known_digest = value_number(asked, "digest")};
+    if (!job->is_running)
+        check_job_run_now(job);
+    survey_queue_add(s->describer->queue, &described_of(job)->survey, true);
+}
+
+void describer_serve(struct standby *s, const struct value *params, struct rpc_request *request)
 {
     const struct value *asked = value_array_or_empty(params, "resources");
     struct call *k;
-    unsigned count;
+    unsigned count = CALLS_MAX;
 
-    LL_COUNT(d->calls, k, count);
-    if (d->closing || count >= CALLS_MAX) {
+    if (s != NULL && !s->closing)
+        LL_COUNT(s->describer->calls, k, count);
+    if (count >= CALLS_MAX) {
         rpc_reply_error(request, RPC_S_SERVER_TOO_BUSY, NULL);
         return;
     }
+    bool is_same = s->root_directory != 0 && value_number(params, "machine") == s->root_directory;
+
     k = xcalloc(1, sizeof *k);
     k->request = request;
     k->out = message_begin_map(&k->answer);
+    sink_kv_bool(k->out, "same_machine", is_same);
     sink_kv_array_begin(k->out, "resources");
-    LL_PREPEND(d->calls, k);
-    for (uint32_t i = 0; i < asked->len && i < SPECIFICATIONS_PER_CALL_MAX; i++) {
-        uint64_t id = value_number(&asked->items[i], "id");
-        const struct resource *r = find_resource(d, id);
-        struct described *e = is_online_here(d, r) && survey_covers(r) ? track_run(d, r) : NULL;
-        const struct obstacle obstacle = find_obstacle(d, e, r);
-
-        if (obstacle.why != NULL) {
-            write_obstacle(id, obstacle, k->out);
-            continue;
-        }
-        k->items[k->count++] =
-            (struct awaited){.id = id, .known_digest = value_number(&asked->items[i], "digest")};
-        survey_queue_add(d->queue, &e->job, id, true);
-    }
+    LL_PREPEND(s->describer->calls, k);
+    for (uint32_t i = 0; !is_same && i < asked->len && i < SPECIFICATIONS_PER_CALL_MAX; i++)
+        add_item(s, k, &asked->items[i]);
     k->open = k->count;
     if (k->open == 0)
-        send_answer(d, k);
-    survey_queue_run(d->queue);
+        send_answer(s->describer, k);
+    describer_flush(s->describer);
 }
 
 /* ----------------------------------------------------------------- describing */
 
-/* Let the calls that wait for `e` take the next result. Returns the digest that all of them know.
+/* Let the calls that wait for `job` take the next result. Returns the digest that all of them know.
  */
-static uint64_t bind_waiting_calls(struct describer *d, const struct described *e)
+static uint64_t bind_waiting_calls(const struct check_job *job)
 {
-    uint64_t known = e->digest;
+    const struct check_results *own =
+        check_record_own(check_job_config(job)->record, job->check, job->resource);
+    uint64_t known = own->count > 0 ? own->items[0].value : 0;
 
-    for (struct call *k = d->calls; k != NULL; k = k->next) {
+    for (struct call *k = job->standby->describer->calls; k != NULL; k = k->next) {
         for (struct awaited *item = k->items; item < k->items + k->count; item++) {
-            if (item->id != e->id)
+            if (item->id != job->resource)
                 continue;
             item->is_being_described = true;
             known = item->known_digest == known ? known : 0;
@@ -284,173 +287,95 @@ static uint64_t bind_waiting_calls(struct describer *d, const struct described *
     return known;
 }
 
-static bool write_job(struct survey_job *job, struct sink *s, void *data)
+static bool write_request(struct survey_job *survey, struct sink *s)
 {
-    struct describer *d = data;
-    struct described *e = (struct described *)job;
-    const struct resource *r = find_resource(d, e->id);
-    const struct obstacle obstacle = find_obstacle(d, e, r);
+    struct check_job *job = survey->job;
+    const struct resource *r = check_job_resource(job);
+    const struct obstacle obstacle = find_obstacle(job);
 
     if (obstacle.why != NULL) {
-        answer_items(d, e->id, obstacle, NULL);
+        answer_items(job, obstacle, NULL);
+        job->due_ms = 0;
+        check_job_finish(job);
         return false;
     }
-    e->job_run = e->run;
+    described_of(job)->described_run = r->operation;
     sink_map_begin(s);
-    survey_write_terms(replica_cluster(d->config->replica), r, d->config->self, false, s);
-    survey_write_start(replica_cluster(d->config->replica), r, get_start_ms, d, s);
-    sink_kv_uint(s, "known_digest", bind_waiting_calls(d, e));
+    survey_write_terms(check_job_cluster(job), r, check_job_config(job)->self, false, s);
+    survey_write_start(check_job_cluster(job), r, why_unobserved(job, r), get_start_ms,
+                       job->standby, s);
+    sink_kv_uint(s, "known_digest", bind_waiting_calls(job));
     sink_end(s);
     return true;
 }
 
-static void record_findings(struct describer *d, struct described *e, const struct value *result)
+static void on_described(struct survey_job *survey, const struct value *result)
 {
-    bool keeps_all = HASH_COUNT(d->resources) <= RESOURCES_WITH_ALL_FINDINGS_MAX;
-    struct file_findings found = file_findings_from_survey(
-        result, d->config->self, keeps_all ? FILE_FINDINGS_PER_RESOURCE_MAX : 1);
-    uint64_t now_ms = uv_now(d->config->loop);
-    bool is_second_look = e->found_ms != 0 && now_ms >= e->found_ms + CONFIRM_MS;
-
-    if (!file_findings_confirm(&found, &e->findings, is_second_look))
-        e->found_ms = 0;
-    else if (e->found_ms == 0 || is_second_look)
-        e->found_ms = now_ms;
-    if (e->found_ms != 0)
-        e->due_ms = e->found_ms + CONFIRM_MS;
-    d->changed |= !file_findings_confirmed_equal(&found, &e->findings);
-    file_findings_release(&e->findings);
-    e->findings = found;
-}
-
-static void on_described(struct survey_job *job, const struct value *result, void *data)
-{
-    struct describer *d = data;
-    struct described *e = (struct described *)job;
-    struct obstacle obstacle = find_obstacle(d, e, find_resource(d, e->id));
-    uint64_t digest = value_number(result, "digest");
+    struct check_job *job = survey->job;
+    struct obstacle obstacle = find_obstacle(job);
+    struct check_result announced = {.value = value_number(result, "digest")};
     const char *gap = value_text(result, "gap");
 
-    if (obstacle.why == NULL && e->job_run != e->run)
+    if (obstacle.why == NULL && described_of(job)->described_run != described_of(job)->run)
         obstacle = (struct obstacle){"it has only just started", true};
     else if (obstacle.why == NULL && result == NULL)
         obstacle = (struct obstacle){"the program that describes its files fails or hangs", true};
-    else if (obstacle.why == NULL && digest == 0)
+    else if (obstacle.why == NULL && announced.value == 0)
         obstacle =
             (struct obstacle){gap[0] != '\0' ? gap : "the record of its start is lost", false};
-    answer_items(d, e->id, obstacle, result);
-    if (obstacle.passes)
-        return;
-    digest = obstacle.why == NULL ? digest : 0;
-    d->changed |= digest != e->digest;
-    e->digest = digest;
-    record_findings(d, e, digest != 0 ? result : NULL);
+    answer_items(job, obstacle, result);
+    if (obstacle.why == NULL && is_compared_elsewhere(job, check_job_resource(job)))
+        check_job_record(job, job->check, &(struct check_results){&announced, 1, 1});
+    else if (!obstacle.passes)
+        check_job_forget(job);
+    if (!survey->is_queued) /* Otherwise a call has come meanwhile, and the run goes on. */
+        check_job_finish(job);
 }
 
-static const struct survey_plan plan = {"describe-files", write_job, on_described};
+/* -------------------------------------------------------------------- the row */
 
-uint64_t describer_visit(struct describer *d, const struct resource *r, bool has_standby)
+bool description_covers(const struct node *self, const struct resource *r)
 {
-    uint64_t now_ms = uv_now(d->config->loop);
-    struct described *e;
-
-    if (r->state == RESOURCE_ONLINE_PENDING && r->group->owner == d->config->self) {
-        e = find_or_add(d, r);
-        e->started_run = r->operation;
-        e->started_ms = r->since_ms;
-    }
-    if (!is_online_here(d, r)) {
-        HASH_FIND(hh, d->resources, &r->id, sizeof r->id, e);
-        if (e != NULL) {
-            e->pass = d->pass;
-            forget_description(d, e);
-        }
-        return 0;
-    }
-    e = track_run(d, r);
-    d->changed |= e->has_standby != has_standby && e->findings.count > 0;
-    e->has_standby = has_standby;
-    if (!has_standby || find_obstacle(d, e, r).why != NULL) {
-        if (has_standby)
-            forget_description(d, e);
-        return 0;
-    }
-    uint64_t version = recorder_record_version(d->config->recorder, r->id);
-    uint64_t changed_index = r->group->changed_index + resource_definition(r)->changed_index;
-
-    if (now_ms >= e->due_ms || version != e->record_version || changed_index != e->changed_index) {
-        e->due_ms = now_ms + ROUTINE_MS - now_ms % ROUTINE_MS; /* One process serves all. */
-        survey_queue_add(d->queue, &e->job, e->id, false);
-    }
-    e->record_version = version;
-    e->changed_index = changed_index;
-    return e->digest;
+    return r->group->owner == self->id && survey_covers(r);
 }
 
-void describer_end_pass(struct describer *d)
+enum check_need description_need(struct check_job *job, const struct resource *r)
 {
-    struct described *e, *next;
-
-    HASH_ITER(hh, d->resources, e, next)
-    {
-        if (e->pass == d->pass || !survey_queue_remove(d->queue, &e->job))
-            continue;
-        answer_items(d, e->id, find_obstacle(d, NULL, NULL), NULL);
-        forget_description(d, e);
-        survey_queue_prune(d->queue);
-        /* NOLINTNEXTLINE(clang-analyzer-*): it does not follow uthash's links. */
-        HASH_DEL(d->resources, e);
-        free(e);
+    if (r->state == RESOURCE_ONLINE_PENDING) {
+        described_of(job)->started_run = r->operation;
+        described_of(job)->started_ms = r->since_ms;
     }
-    d->pass++;
+    if (r->state == RESOURCE_ONLINE)
+        track_run(job, r);
+    if (find_obstacle(job).why != NULL || !is_compared_elsewhere(job, r))
+        return NEED_NOTHING;
+    check_job_follow(job, recorder_record_version(check_job_config(job)->recorder, r->id) +
+                              r->group->changed_index + resource_definition(r)->changed_index);
+    return NEED_RUN;
 }
 
-bool describer_tick(struct describer *d)
+void description_run(struct check_job *job, const struct resource *)
 {
-    bool changed = d->changed;
-
-    survey_queue_run(d->queue);
-    d->changed = false;
-    return changed;
+    survey_queue_add(job->standby->describer->queue, &described_of(job)->survey, false);
 }
 
-void describer_write_digests(const struct describer *d, unsigned count_max, struct sink *s)
+struct describer *describer_new(struct standby *s)
 {
-    unsigned count = 0;
-
-    sink_kv_array_begin(s, "specifications");
-    for (const struct described *e = d->resources; e != NULL && count < count_max; e = e->hh.next) {
-        if (e->digest == 0)
-            continue;
-        count++;
-        sink_array(s, 2);
-        sink_uint(s, e->id);
-        sink_uint(s, e->digest);
-    }
-    sink_end(s);
-}
-
-/* The copies of a set never move, so their data is meant to stay. */
-void describer_add_findings(const struct describer *d, struct file_findings *to)
-{
-    for (const struct described *e = d->resources; e != NULL; e = e->hh.next)
-        for (unsigned i = 0; e->has_standby && e->id < COPY_ID_MIN && i < e->findings.count; i++)
-            if (e->findings.items[i].is_confirmed)
-                file_findings_add(to, &e->findings.items[i]);
-}
-
-struct describer *describer_new(const struct standby_config *config)
-{
+    static const struct survey_plan plan = {CHECK_DESCRIPTION, "describe-files", write_request,
+                                            on_described};
     struct describer *d = xcalloc(1, sizeof *d);
 
-    d->config = config;
-    d->queue = survey_queue_new(config, &plan, d);
+    d->queue = survey_queue_new(&s->config, &plan);
     return d;
+}
+
+void describer_flush(struct describer *d)
+{
+    survey_queue_run(d->queue);
 }
 
 void describer_close(struct describer *d)
 {
-    d->closing = true;
     survey_queue_close(d->queue);
     while (d->calls != NULL)
         send_answer(d, d->calls);
@@ -458,8 +383,6 @@ void describer_close(struct describer *d)
 
 void describer_free(struct describer *d)
 {
-    d->pass++;
-    describer_end_pass(d);
     survey_queue_free(d->queue);
     free(d);
 }

@@ -9,13 +9,14 @@
 #include "net/message.h"
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"
+#include "resources/inspect/survey.h"
 #include "resources/os/subprocess.h"
 
 enum {
     BATCH_MAX = 128,
     INPUT_BYTES_MAX = 1 << 20,  /* A batch ends with the resource that exceeds this. */
     RESULT_BYTES_MAX = 1 << 20, /* Of one resource. */
-    TIMEOUT_MS = 20000,
+    TEXT_BYTES_MAX = 1000,
     KILL_MS = 5000,
     PAUSE_FACTOR = 4,
     PAUSE_MS_MAX = 10000,
@@ -24,7 +25,6 @@ enum {
 struct survey_queue {
     const struct standby_config *config;
     const struct survey_plan *plan;
-    void *data;
     char *dir; /* Owned. */
     bool closing, must_prune;
     struct survey_job *waiting; /* The urgent jobs come first. */
@@ -39,11 +39,11 @@ struct survey_queue {
 };
 
 struct survey_queue *survey_queue_new(const struct standby_config *config,
-                                      const struct survey_plan *plan, void *data)
+                                      const struct survey_plan *plan)
 {
     struct survey_queue *q = xmalloc(sizeof *q);
 
-    *q = (struct survey_queue){.config = config, .plan = plan, .data = data};
+    *q = (struct survey_queue){.config = config, .plan = plan};
     q->dir = xasprintf("%s/observed", config->file->data_dir);
     return q;
 }
@@ -61,20 +61,18 @@ void survey_queue_free(struct survey_queue *q)
     free(q);
 }
 
-bool survey_queue_remove(struct survey_queue *q, struct survey_job *job)
+static void survey_queue_remove(struct survey_queue *q, struct survey_job *job)
 {
     if (job->is_queued)
         DL_DELETE(q->waiting, job);
     job->is_queued = job->is_urgent = false;
-    return !job->is_running;
 }
 
-void survey_queue_add(struct survey_queue *q, struct survey_job *job, uint64_t id, bool is_urgent)
+void survey_queue_add(struct survey_queue *q, struct survey_job *job, bool is_urgent)
 {
     if (job->is_queued && (job->is_urgent || !is_urgent))
         return;
     survey_queue_remove(q, job);
-    job->id = id;
     job->is_queued = true;
     job->is_urgent = is_urgent;
     if (is_urgent)
@@ -90,6 +88,38 @@ void survey_queue_prune(struct survey_queue *q)
 
 /* --------------------------------------------------------------------- output */
 
+static struct check_result classify_finding(const struct value *item)
+{
+    const struct value *kind = value_get(item, "kind"), *topic = value_get(item, "topic");
+    struct check_result defect = {.check = CHECK_FILES, .kind = RESULT_UNFIT};
+
+    if (value_is_str(kind, "differs"))
+        defect.kind = value_is_str(topic, "same") ? RESULT_NOT_SAME : RESULT_DIFFERS;
+    else if (value_is_str(topic, "mounts"))
+        defect = (struct check_result){.check = CHECK_WRITES, .kind = RESULT_NO_MOUNT};
+    else if (value_is_str(topic, "writes") || value_is_str(topic, "ports"))
+        defect.check = value_is_str(topic, "writes") ? CHECK_WRITES : CHECK_PORTS;
+    return defect;
+}
+
+struct check_results survey_read_defects(const struct value *result)
+{
+    unsigned counts[RESULT_KIND_COUNT] = {0};
+    struct check_results all = {0};
+
+    VALUE_EACH (item, value_get(result, "findings")) {
+        struct check_result defect = classify_finding(item);
+
+        defect.rank = counts[defect.kind]++;
+        defect.text = value_text_or(item, "text", TEXT_BYTES_MAX, "");
+        defect.path = value_text_or(item, "path", TEXT_BYTES_MAX, "");
+        defect.remedy = value_text_or(item, "remedy", TEXT_BYTES_MAX, "");
+        if (defect.rank < FINDINGS_OF_KIND_MAX)
+            check_results_append_foreign(&all, defect);
+    }
+    return all;
+}
+
 static void finish_job(struct survey_queue *q, unsigned position, const struct value *result)
 {
     struct survey_job *job = q->batch[position];
@@ -97,7 +127,7 @@ static void finish_job(struct survey_queue *q, unsigned position, const struct v
     q->batch[position] = NULL;
     job->is_running = false;
     if (!q->closing)
-        q->plan->finished(job, result, q->data);
+        q->plan->finished(job, result);
 }
 
 static void deliver_result(struct survey_queue *q, const uint8_t *data, size_t len)
@@ -107,7 +137,7 @@ static void deliver_result(struct survey_queue *q, const uint8_t *data, size_t l
 
     q->is_garbled = msgpack_read(data, len, &a, &result) != 0;
     for (unsigned i = 0; !q->is_garbled && i < q->count; i++) {
-        if (q->batch[i] != NULL && q->batch[i]->id == value_number(result, "id")) {
+        if (q->batch[i] != NULL && q->batch[i]->job->resource == value_number(result, "id")) {
             q->batch[i]->stalls = 0;
             finish_job(q, i, result);
         }
@@ -150,7 +180,7 @@ static void finish_jobs_without_result(struct survey_queue *q, int end)
             continue;
         if (has_stalled && (i > first || (i > 0 && job->stalls == 0))) {
             job->is_running = false;
-            survey_queue_add(q, job, job->id, true);
+            survey_queue_add(q, job, true);
             continue;
         }
         job->stalls += has_stalled;
@@ -179,7 +209,7 @@ static void on_survey_exit(int end, void *data)
 static void write_job(struct survey_queue *q, struct survey_job *job, struct sink *s)
 {
     survey_queue_remove(q, job);
-    job->is_running = q->plan->write(job, s, q->data);
+    job->is_running = q->plan->write(job, s);
     if (job->is_running)
         q->batch[q->count++] = job;
 }
@@ -248,8 +278,8 @@ static void fail_all_jobs(struct survey_queue *q)
     DL_FOREACH_SAFE(q->waiting, job, next)
     {
         survey_queue_remove(q, job);
-        if (q->plan->write(job, message_begin(&unsent), q->data))
-            q->plan->finished(job, NULL, q->data);
+        if (q->plan->write(job, message_begin(&unsent)))
+            q->plan->finished(job, NULL);
         message_release(&unsent);
     }
 }
@@ -259,7 +289,8 @@ void survey_queue_run(struct survey_queue *q)
     uint64_t now_ms = uv_now(q->config->loop);
     bool is_urgent = q->waiting != NULL && q->waiting->is_urgent;
 
-    if (!q->closing && q->process != NULL && now_ms >= q->started_ms + TIMEOUT_MS + KILL_MS)
+    if (!q->closing && q->process != NULL &&
+        now_ms >= q->started_ms + check_table[q->plan->check].limit_ms + KILL_MS)
         fail_all_jobs(q);
     if (q->closing || q->process != NULL || (q->waiting == NULL && !q->must_prune) ||
         (!is_urgent && now_ms < q->rest_until_ms))
@@ -273,7 +304,7 @@ void survey_queue_run(struct survey_queue *q)
                                              (char *[]){arena_strdup(&a, q->config->file->monitor),
                                                         arena_strdup(&a, q->plan->verb), NULL},
                                          .input = &q->input,
-                                         .timeout_ms = TIMEOUT_MS,
+                                         .timeout_ms = check_table[q->plan->check].limit_ms,
                                          .printed = on_survey_output,
                                          .done = on_survey_exit,
                                          .data = q};

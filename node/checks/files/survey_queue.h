@@ -7,13 +7,13 @@
 #ifndef HOLDFAST_NODE_CHECKS_FILES_SURVEY_QUEUE_H
 #define HOLDFAST_NODE_CHECKS_FILES_SURVEY_QUEUE_H
 
-#include "node/checks/standby.h"
+#include "node/checks/queue.h"
 
 struct survey_queue;
 
-/* A resource's place in a queue. Embed it, zeroed; only the queue writes to it. */
+/* A resource's place in a queue. Embed it, zeroed, and set `job`. */
 struct survey_job {
-    uint64_t id;
+    struct check_job *job;
     bool is_queued, is_running;
     bool is_urgent;  /* The job is queued, and somebody waits for it. */
     unsigned stalls; /* How often in a row the process has hung or died at this resource. */
@@ -21,24 +21,26 @@ struct survey_job {
 };
 
 struct survey_plan {
+    enum check_id check;
     const char *verb;
     /* Write the job's item of `resources`, and return true; or return false to drop the job. */
-    bool (*write)(struct survey_job *job, struct sink *s, void *data);
+    bool (*write)(struct survey_job *job, struct sink *s);
     /* Called once for each item that was written, unless the job is queued again without having
      * been reached, or the queue is closed. `result` is NULL if the process has failed. */
-    void (*finished)(struct survey_job *job, const struct value *result, void *data);
+    void (*finished)(struct survey_job *job, const struct value *result);
 };
+
+/* Get the defects in the `result` of a resource, with their checks and ranks. Release the list. */
+struct check_results survey_read_defects(const struct value *result);
 
 /* `config` and `plan` are borrowed. */
 struct survey_queue *survey_queue_new(const struct standby_config *config,
-                                      const struct survey_plan *plan, void *data);
+                                      const struct survey_plan *plan);
 void survey_queue_close(struct survey_queue *q);
 void survey_queue_free(struct survey_queue *q); /* Call after the event loop has exited. */
 
 /* Queue `job`, unless it is queued. It may be running, and then runs again. */
-void survey_queue_add(struct survey_queue *q, struct survey_job *job, uint64_t id, bool is_urgent);
-/* Take `job` out of the queue. Returns false if it is running, and must not be freed yet. */
-bool survey_queue_remove(struct survey_queue *q, struct survey_job *job);
+void survey_queue_add(struct survey_queue *q, struct survey_job *job, bool is_urgent);
 /* Let a process soon delete the cached files of resources that no longer exist. */
 void survey_queue_prune(struct survey_queue *q);
 /* Start a process if one is due. Call this regularly, and after adding urgent jobs. */

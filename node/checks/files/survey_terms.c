@@ -31,7 +31,36 @@ bool survey_covers(const struct resource *r)
          at += strlen(volumes->text + at) + 1)
         if (volumes->text[at] == '/')
             return true;
-    return recorder_observes_type(r);
+    return recorder_observes_type(r) || resource_definition(r)->same_files.len > 0;
+}
+
+bool survey_compares_on(const struct node *n, const struct resource *r)
+{
+    if (r->original == NULL)
+        return node_may_run_resource(n, r) && !resource_is_active_on_node(r, n->id);
+    return r->group->owner == n->id &&
+           (resource_is_spare_copy(r) ||
+            (r->state == RESOURCE_ONLINE && r->original->same_files.len > 0));
+}
+
+static bool runs_on_live_node(const struct cluster *c, const struct resource *r)
+{
+    return r != NULL && r->state == RESOURCE_ONLINE &&
+           cluster_node(c, r->group->owner)->state != NODE_DOWN;
+}
+
+const struct resource *survey_find_source(const struct cluster *c, const struct resource *r)
+{
+    if (r->original == NULL)
+        return runs_on_live_node(c, r) ? r : NULL;
+    for (unsigned i = 0; i < r->group->set->member_count; i++) {
+        const struct resource *copy =
+            clone_instance_in_member(r->original, r->group->set->members[i]);
+
+        if (runs_on_live_node(c, copy))
+            return copy;
+    }
+    return NULL;
 }
 
 static bool property_may_name_files(const struct type *t, const char *name)
@@ -81,7 +110,7 @@ void survey_write_terms(const struct cluster *c, const struct resource *r, uint3
     const struct resource *definition = resource_definition(r);
 
     sink_kv_uint(s, "id", r->id);
-    sink_kv_str(s, "name", r->name);
+    sink_kv_str(s, "name", definition->name);
     sink_kv_str(s, "type", r->type);
     sink_kv_str(s, "group", r->group->name);
     sink_kv_str(s, "owner", cluster_node_name(c, owner));
@@ -113,18 +142,16 @@ static void write_command(const struct cluster *c, const struct resource *r, str
     sink_end(s);
 }
 
-static void write_volumes(const struct resource *r, const struct property *volumes, struct sink *s)
+static void write_volumes(const struct property *volumes, struct sink *s)
 {
     sink_kv_array_begin(s, "volumes");
     for (size_t at = 0; at < volumes->text_len; at += strlen(volumes->text + at) + 1)
         sink_str(s, volumes->text + at);
     sink_end(s);
-    for (const struct property *p = r->properties; p < r->properties + r->property_count; p++)
-        if (name_equal(p->name, "ScratchVolumes"))
-            sink_kv_bool(s, "has_scratch_volumes", p->dword != 0);
 }
 
 void survey_write_start(const struct cluster *c, const struct resource *r,
+                        const char *why_unobserved,
                         uint64_t (*started_ms)(const struct resource *r, void *data), void *data,
                         struct sink *s)
 {
@@ -140,8 +167,19 @@ void survey_write_start(const struct cluster *c, const struct resource *r,
         }
     }
     sink_kv_uint(s, "group_started_ms", first_ms);
+    sink_kv_array_begin(s, "same_files");
+    write_paths(&resource_definition(r)->same_files, s);
+    sink_end(s);
     if (find_volumes(r) != NULL)
-        write_volumes(r, find_volumes(r), s);
-    else
+        write_volumes(find_volumes(r), s);
+    else if (recorder_observes_type(r))
         write_command(c, r, s);
+    else
+        sink_kv_array(s, "volumes", 0);
+    if (why_unobserved == NULL)
+        return;
+    sink_kv_str(s, "unobserved", why_unobserved);
+    sink_kv_str(s, "user", resource_text_property(r, "User"));
+    sink_kv_str(s, "unit", resource_text_property(r, "ServiceName"));
+    sink_kv_str(s, "directory", resource_text_property(r, "CurrentDirectory"));
 }

@@ -48,7 +48,6 @@ struct boot_stop {
 
 struct boot_stops {
     struct standby_config config;
-    struct standby *standby;
     uv_timer_t timer;
     struct background_file *mode_file;
     const char *mode; /* The last known mode of the cluster. */
@@ -151,7 +150,7 @@ static void publish(struct boot_stops *b)
         if (s->shown != NULL)
             check_results_add(&own, b->config.self, s->resource,
                               arena_printf(&a, "%.100s\n%s\n%.180s", s->name, s->shown, s->path));
-    standby_set_boot_stops(b->standby, &own);
+    check_record_put(b->config.record, CHECK_BOOT_STOPS, 0, &own, false);
     check_results_release(&own);
     b->has_news = false;
 }
@@ -229,13 +228,12 @@ static void read_stale_notes(struct boot_stops *b)
     }
 }
 
-struct boot_stops *boot_stops_open(const struct standby_config *config, struct standby *standby)
+struct boot_stops *boot_stops_open(const struct standby_config *config)
 {
     struct boot_stops *b = xmalloc(sizeof *b);
     const char *dir = config->file->data_dir;
 
     *b = (struct boot_stops){.config = *config,
-                             .standby = standby,
                              .mode_file = background_file_open(dir, MAINTENANCE_FILE, true),
                              .mode = read_mode(dir),
                              .opened_ms = uv_now(config->loop)};

@@ -12,8 +12,9 @@
 
 struct boot_stops;
 
-/* Reads the data directory. `standby` is borrowed, and publishes the notes. */
-struct boot_stops *boot_stops_open(const struct standby_config *config, struct standby *standby);
+/* Reads the data directory. The notes are the results of CHECK_BOOT_STOPS. A text has three lines:
+ * the resource's name, why it may still run, and the path of its note. */
+struct boot_stops *boot_stops_open(const struct standby_config *config);
 void boot_stops_on_state_change(struct boot_stops *b);
 void boot_stops_close(struct boot_stops *b);
 void boot_stops_free(struct boot_stops *b); /* Call after the event loop has exited. */

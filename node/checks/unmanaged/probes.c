@@ -163,10 +163,10 @@ void probes_publish(struct probes *p)
     p->changed = false;
 }
 
-static void note_coverage(const struct probes *p, uint64_t id, enum coverage_outcome outcome,
-                          const char *text)
+static void note_outcome(const struct probes *p, uint64_t id, enum result_kind kind,
+                         const char *text)
 {
-    coverage_note(p->config.coverage, id, COVERAGE_PROBE, outcome, text);
+    check_record_note(p->config.record, CHECK_PROBE, id, kind, text);
 }
 
 /* --------------------------------------------------------------------- probes */
@@ -185,10 +185,10 @@ static void record_answer(struct watched *w, const struct resource *r, enum prob
         watched_set_found(w, false);
     w->has_answered = true;
     if (is_found || result == PROBE_ABSENT)
-        note_coverage(w->probes, w->id, is_found ? COVERAGE_FAULT : COVERAGE_PASSED,
-                      is_found ? UNMANAGED_TEXT_FOUND : UNMANAGED_TEXT_ABSENT);
+        note_outcome(w->probes, w->id, is_found ? RESULT_FAULT : RESULT_PASSED,
+                     is_found ? UNMANAGED_TEXT_FOUND : UNMANAGED_TEXT_ABSENT);
     else
-        note_coverage(w->probes, w->id, COVERAGE_NOT_POSSIBLE, clause);
+        note_outcome(w->probes, w->id, RESULT_NOT_POSSIBLE, clause);
 }
 
 static void on_probed(enum probe_result result, const char *clause, void *data)
@@ -263,8 +263,8 @@ static void visit_probed_resource(struct probes *p, const struct resource *r, st
 
 static void visit_searched_resource(struct probes *p, const struct resource *r)
 {
-    const struct check_result *finding =
-        check_results_find(standby_searched_services(p->standby), p->config.self, r->id);
+    const struct check_result *finding = check_results_find(
+        check_record_own(p->config.record, CHECK_SEARCH, 0), p->config.self, r->id);
     struct watched *w = finding != NULL ? watched_find_or_add(p, r->id) : watched_find(p, r->id);
 
     if (w == NULL || w->activity != WATCHED_IDLE)
@@ -283,13 +283,12 @@ static void note_missing_probe(const struct probes *p, const struct resource *r,
                                const struct node *self)
 {
     if (!group_is_allowed_on(r->group, self) || r->group->owner == self->id ||
-        r->group->set != NULL || coverage_find(p->config.coverage, r->id, COVERAGE_PROBE) != NULL)
+        r->group->set != NULL || check_record_own(p->config.record, CHECK_PROBE, r->id)->count > 0)
         return;
     if (!unmanaged_is_sought_on(r, self))
-        note_coverage(p, r->id, COVERAGE_NOT_NEEDED, "only the cluster can start such a resource");
+        note_outcome(p, r->id, RESULT_NOT_NEEDED, "only the cluster can start such a resource");
     else if (unmanaged_is_probed(r) && !unmanaged_node_may_probe(probes_cluster(p), self))
-        note_coverage(p, r->id, COVERAGE_NOT_POSSIBLE,
-                      "this node may share its machine with another");
+        note_outcome(p, r->id, RESULT_NOT_POSSIBLE, "this node may share its machine with another");
 }
 
 /* The cluster's start has taken over whatever ran here. The next probe comes when it has stopped.

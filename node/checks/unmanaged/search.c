@@ -39,7 +39,7 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
 
     if (answer->code == 0) {
         check_results_drop_node(&k->findings, answer->node);
-        unmanaged_read(&k->findings, answer->node, answer->result);
+        check_results_read(&k->findings, answer->node, "unmanaged", answer->result);
     }
     inquiry_poll_soon(&k->inquiry);
 }

@@ -55,9 +55,9 @@ static bool node_must_be_asked(const struct start_check *k, const struct resourc
                                const struct node *n)
 {
     const struct cluster *c = replica_cluster(k->config.replica);
-    const struct check_results *periodic = standby_unmanaged_services(k->standby);
+    const struct check_results *periodic = check_record_list(k->config.record, CHECK_UNMANAGED);
 
-    if (periodic == nullptr || is_started_by_call(r) || !unmanaged_is_sought_on(r, n) ||
+    if (k->standby == nullptr || is_started_by_call(r) || !unmanaged_is_sought_on(r, n) ||
         n->life.boot == cluster_node(c, k->config.self)->life.boot)
         return false;
     /* If the service runs here, too, as after a boot of all nodes, the start makes no further
@@ -129,7 +129,7 @@ static void check_waiting_starts(uv_timer_t *timer)
     const struct holders *holders = holders_list(replica_cluster(k->config.replica), &a);
     const struct resource **sought = arena_alloc(&a, k->waiting.count * sizeof(struct resource *));
     struct search_order order = {.peers = k->config.peers,
-                                 .periodic = standby_unmanaged_services(k->standby),
+                                 .periodic = check_record_list(k->config.record, CHECK_UNMANAGED),
                                  .resources = sought,
                                  .limit_ms = SEARCH_PATIENCE_MS};
     struct batch *b = xmalloc(sizeof *b);

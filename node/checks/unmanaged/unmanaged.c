@@ -119,13 +119,3 @@ void unmanaged_find_places(const struct cluster *c, const struct check_results *
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)
         add_place(ret, findings, r, n);
 }
-
-unsigned unmanaged_write(const struct check_results *findings, uint32_t node, struct sink *s)
-{
-    return check_results_write(findings, node, "unmanaged", s);
-}
-
-void unmanaged_read(struct check_results *findings, uint32_t node, const struct value *map)
-{
-    check_results_read(findings, node, "unmanaged", map);
-}

@@ -1,5 +1,5 @@
 /* Findings of unmanaged services: a resource's service runs on a node although the cluster has not
- * started it there. standby.h makes and exchanges the findings. They are check results whose text
+ * started it there. CHECK_UNMANAGED has the findings. They are results whose text
  * is "OPERATION INSTANCE": the resource's `operation` when the search began, and the INSTANCE of
  * resources/types/unmanaged.h. A space and a sentence may follow, which says why the instance was
  * not stopped (node/checks/unmanaged/probes.h). Pure; any thread. */
@@ -9,7 +9,7 @@
 #include "groupmgr/groupmgr.h"
 #include "node/checks/check_results.h"
 
-/* The texts of COVERAGE_PROBE. */
+/* The texts of CHECK_PROBE. */
 #define UNMANAGED_TEXT_ABSENT "the service does not run here"
 #define UNMANAGED_TEXT_FOUND "the service runs here outside the cluster's control"
 
@@ -44,9 +44,8 @@ void unmanaged_find_places(const struct cluster *c, const struct check_results *
                            const struct resource *r, uint32_t preferred,
                            struct unmanaged_places *ret);
 
-/* Write the findings of `node` as the pair `unmanaged` of a map. Returns their number. */
-unsigned unmanaged_write(const struct check_results *findings, uint32_t node, struct sink *s);
-/* Add the findings in `map` (untrusted, or NULL) as those of `node`, and sort the list. */
-void unmanaged_read(struct check_results *findings, uint32_t node, const struct value *map);
+/* The row CHECK_SEARCH, whose results are the findings of this node's search. Loop thread. */
+enum check_need search_need(struct check_job *job, const struct resource *);
+void search_run(struct check_job *job, const struct resource *);
 
 #endif

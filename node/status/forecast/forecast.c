@@ -183,7 +183,7 @@ void forecast_make(struct cluster *copy, const struct check_results *lacks, uint
     struct prediction p = {.how = {.commands_max = REHEARSAL_COMMANDS_MAX,
                                    .changed = record_simulated_group_stop,
                                    .data = &watched_groups},
-                           .lacks = check_results_with_refused_starts(lacks, copy)};
+                           .lacks = evidence_add_refused_starts(lacks, copy)};
     struct command cmd = make_simulated_node_down_command(cluster_node(copy, id));
     struct reply reply;
 

@@ -53,12 +53,12 @@ static const char *find_settings_error_at_start(const struct resource *r, void *
 static const char *find_missing_prerequisite(const struct resource *r, uint32_t node, void *data)
 {
     const struct prediction *p = data;
-    const char *lack = check_results_find_text(&p->lacks, node, r->id);
+    const struct check_result *lack = check_results_find(&p->lacks, node, r->id);
     const struct operation *op = &r->group->operation;
     /* A guest whose node was lost boots, and need not fit as it runs now. */
     bool keeps_memory = r->state == RESOURCE_ONLINE || op->kind == OPERATION_MOVE;
 
-    return lack != NULL && lack_is_about_running_guest(lack) && !keeps_memory ? NULL : lack;
+    return lack == NULL || (lack->kind == RESULT_GUEST_MEMORY && !keeps_memory) ? NULL : lack->text;
 }
 
 static struct rehearsal make_zero_time_dry_run_settings(struct prediction *p)

@@ -10,7 +10,7 @@
 
 #include "base/value.h"
 #include "groupmgr/rehearse.h"
-#include "node/checks/check_results.h"
+#include "node/checks/evidence.h"
 
 /* The fencing that a lost node needs before its groups fail over. */
 enum fencing_step {

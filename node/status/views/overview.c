@@ -225,7 +225,6 @@ static const struct attention_item *find_worst_health_warning(const struct overv
 static const char *describe_good_health(const struct view *v)
 {
     static const char *const texts[] = {
-        [RESERVATION_DATA] = "All is well now, but a failover would leave data behind",
         [RESERVATION_FINDING] = "All is well now, but another node differs from a service's owner",
         [RESERVATION_UNSEEN] = "All is well now, but some takeover checks are not possible",
         [RESERVATION_PENDING] = "All is well now, but takeover checks are still pending"};

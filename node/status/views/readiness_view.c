@@ -4,8 +4,8 @@
 
 #include "base/clock.h"
 #include "groupmgr/state/cluster_stop.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/sets.h"
-#include "node/checks/files/file_findings.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/standby_check.h"
 #include "node/status/views/parts.h"
@@ -79,8 +79,8 @@ void readiness_write_question(const struct view *v, const struct group *only, st
     reservations_release(&all);
 }
 
-void readiness_write_own(const struct coverage *c, bool has_watchdog, const struct value *question,
-                         struct sink *s)
+void readiness_write_own(const struct check_record *rec, bool has_watchdog,
+                         const struct value *question, struct sink *s)
 {
     const struct value *ids = value_array_or_empty(question, "resources");
     uint64_t now_ms = clock_boot_ms();
@@ -91,17 +91,19 @@ void readiness_write_own(const struct coverage *c, bool has_watchdog, const stru
     for (uint32_t i = 0; i < ids->len && i < READINESS_RESOURCES_MAX; i++) {
         uint64_t id = ids->items[i].type == VALUE_UINT ? ids->items[i].uint : 0;
 
-        for (enum coverage_topic topic = 0; topic < COVERAGE_TOPIC_COUNT; topic++) {
-            const struct coverage_entry *note = coverage_find(c, id, topic);
+        for (enum check_id check = CHECK_PREREQUISITES; check <= CHECK_PROBE; check++) {
+            const struct check_results *own = check_record_own(rec, check, id);
+            const struct check_result *fault = check_results_first_fault(own);
+            const struct check_result *shown = fault != NULL ? fault : own->items;
 
-            if (note == NULL)
+            if (own->count == 0)
                 continue;
             sink_map(s, 5);
             sink_kv_uint(s, "resource", id);
-            sink_kv_str(s, "topic", coverage_topic_name(topic));
-            sink_kv_str(s, "outcome", coverage_outcome_name(note->outcome));
-            sink_kv_uint(s, "age_ms", now_ms - note->noted_ms);
-            sink_kv_str(s, "text", note->text);
+            sink_kv_str(s, "topic", check_table[check].name);
+            sink_kv_str(s, "outcome", result_outcome_name(shown->kind));
+            sink_kv_uint(s, "age_ms", now_ms - shown->checked_ms);
+            sink_kv_str(s, "text", shown->text);
         }
     }
     sink_end(s);
@@ -174,13 +176,13 @@ static bool other_node_has_fence_device(const struct cluster *c, const struct no
 }
 
 static const char *describe_standing_check(const struct readiness *p, const struct node *n,
-                                           enum evidence_topic topic)
+                                           enum check_id topic)
 {
     const struct value *result = find_reply(p, n).result;
 
-    if (topic == EVIDENCE_CONNECTIONS)
+    if (topic == CHECK_CONNECTIONS)
         return "new connections to the other nodes";
-    if (topic == EVIDENCE_FENCING)
+    if (topic == CHECK_FENCING)
         return "the fence devices of the other nodes";
     if (result == NULL)
         return "the configuration file, and the watchdog if there is one";
@@ -189,35 +191,30 @@ static const char *describe_standing_check(const struct readiness *p, const stru
 }
 
 static struct check judge_standing_check(struct readiness *p, const struct node *n,
-                                         enum evidence_topic topic)
+                                         enum check_id id)
 {
     const struct cluster *c = p->view->cluster;
-    const struct node_evidence *e = evidence_of(standby_evidence(p->view->standby), n->id);
-    struct check check = {.topic = evidence_topic_name(topic),
-                          .outcome = pending,
-                          .text = describe_standing_check(p, n, topic)};
+    const struct check_record *rec = standby_record(p->view->standby);
+    uint64_t checked_ms = check_record_time_ms(rec, n->id, id);
+    struct check check = {
+        check_table[id].name, result_outcome_name(checked_ms != 0 ? RESULT_PASSED : RESULT_PENDING),
+        describe_standing_check(p, n, id), checked_ms != 0, clock_boot_ms() - checked_ms};
 
-    if (topic == EVIDENCE_FENCING && !other_node_has_fence_device(c, n))
+    if (id == CHECK_FENCING && !other_node_has_fence_device(c, n))
         return (struct check){.topic = check.topic,
-                              .outcome = coverage_outcome_name(COVERAGE_NOT_NEEDED),
+                              .outcome = result_outcome_name(RESULT_NOT_NEEDED),
                               .text = "no other node has a fence device"};
-    if (e != NULL && e->checked_ms[topic] != 0) {
-        check.outcome = coverage_outcome_name(COVERAGE_PASSED);
-        check.has_age = true;
-        check.age_ms = clock_boot_ms() - e->checked_ms[topic];
-    }
-    for (unsigned i = 0; e != NULL && i < e->fault_count; i++) {
-        const struct evidence_fault *f = &e->faults[i];
-
-        if (f->topic == topic && f->text[0] != '\0') {
-            check.outcome = coverage_outcome_name(COVERAGE_FAULT);
-            check.text = arena_printf(&p->arena, "%s: %s", cluster_node_name(c, f->about), f->text);
-            break;
-        }
-        if (f->topic == topic && check.has_age) { /* The node has skipped these devices. */
-            check.outcome = coverage_outcome_name(COVERAGE_NOT_NEEDED);
-            check.text = "only a voter may have to fence";
-        }
+    RESULTS_EACH (result, check_record_list(rec, id)) {
+        if (result->node != n->id ||
+            (result->kind != RESULT_NOT_NEEDED && !result_is_fault(result->kind)))
+            continue;
+        check.outcome = result_outcome_name(result->kind);
+        check.text = result->text;
+        if (!result_is_fault(result->kind))
+            continue;
+        check.text = arena_printf(&p->arena, "%s: %s",
+                                  cluster_node_name(c, (uint32_t)result->resource), result->text);
+        break;
     }
     return check;
 }
@@ -229,8 +226,7 @@ static void write_node(struct readiness *p, const struct node *n, struct sink *s
     sink_kv_str(s, "state", get_reply_state(p, n));
     sink_kv_str(s, "text", explain_missing_reply(p, n));
     sink_kv_array_begin(s, "checks");
-    for (enum evidence_topic topic = 0; topic < EVIDENCE_RESOURCES && n->state != NODE_DOWN;
-         topic++)
+    for (enum check_id topic = 0; topic < CHECK_RESOURCES && n->state != NODE_DOWN; topic++)
         write_check(judge_standing_check(p, n, topic), s);
     sink_end(s);
 }
@@ -238,48 +234,13 @@ static void write_node(struct readiness *p, const struct node *n, struct sink *s
 /* ------------------------------------------------------------------ the groups */
 
 static const struct value *find_note(const struct value *result, const struct resource *r,
-                                     enum coverage_topic topic)
+                                     enum check_id topic)
 {
     VALUE_EACH (note, value_get(result, "checks"))
         if (value_number(note, "resource") == r->id &&
-            value_is_str(value_get(note, "topic"), coverage_topic_name(topic)))
+            value_is_str(value_get(note, "topic"), check_table[topic].name))
             return note;
     return NULL;
-}
-
-/* Walk the findings of one kind that `node` has made about `r`. Start with NULL. */
-static const struct file_finding *next_finding(const struct readiness *p,
-                                               const struct file_finding *f,
-                                               const struct resource *r, uint32_t node,
-                                               enum file_finding_kind kind)
-{
-    const struct file_findings *all = standby_file_findings(p->view->standby);
-
-    for (size_t i = f != NULL ? (size_t)(f - all->items) + 1 : 0; all != NULL && i < all->count;
-         i++)
-        if (all->items[i].resource == r->id && all->items[i].node == node &&
-            all->items[i].kind == kind)
-            return &all->items[i];
-    return NULL;
-}
-
-/* Files with other contents are no fault, but the comparison has not simply passed. */
-static struct check read_note(const struct readiness *p, const struct resource *r,
-                              const struct node *n, enum coverage_topic topic,
-                              const struct value *note)
-{
-    struct check check = {coverage_topic_name(topic),
-                          value_text_or(note, "outcome", NAME_BYTES_MAX, pending),
-                          value_text_or(note, "text", COVERAGE_TEXT_BYTES_MAX, ""), true,
-                          value_number(note, "age_ms")};
-    const struct file_finding *differs =
-        topic == COVERAGE_FILES ? next_finding(p, NULL, r, n->id, FILE_FINDING_DIFFERS) : NULL;
-
-    if (differs != NULL && strcmp(check.outcome, coverage_outcome_name(COVERAGE_PASSED)) == 0) {
-        check.outcome = "differs";
-        check.text = differs->text;
-    }
-    return check;
 }
 
 static void write_standby(const struct readiness *p, const struct resource *r, const struct node *n,
@@ -291,13 +252,16 @@ static void write_standby(const struct readiness *p, const struct resource *r, c
     sink_kv_str(s, "node", n->name);
     sink_kv_str(s, "text", explain_missing_reply(p, n));
     sink_kv_array_begin(s, "checks");
-    for (enum coverage_topic topic = 0; result != NULL && topic < COVERAGE_TOPIC_COUNT; topic++) {
+    for (enum check_id topic = CHECK_PREREQUISITES; result != NULL && topic <= CHECK_PROBE;
+         topic++) {
         const struct value *note = find_note(result, r, topic);
 
-        if (note != NULL)
-            write_check(read_note(p, r, n, topic, note), s);
-        else if (check_is_expected(n, r, topic))
-            write_check((struct check){coverage_topic_name(topic), pending, "", false, 0}, s);
+        if (note != NULL || check_is_expected(n, r, topic))
+            write_check((struct check){check_table[topic].name,
+                                       value_text_or(note, "outcome", NAME_BYTES_MAX, pending),
+                                       value_text(note, "text"), note != NULL,
+                                       value_number(note, "age_ms")},
+                        s);
     }
     sink_end(s);
 }
@@ -327,6 +291,7 @@ static const char *explain_fewer_checks(const struct cluster *c, const struct re
 static void write_resource(const struct readiness *p, const struct resource *r, struct sink *s)
 {
     const struct cluster *c = p->view->cluster;
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map(s, 7);
     sink_kv_str(s, "name", r->name);
@@ -335,9 +300,10 @@ static void write_resource(const struct readiness *p, const struct resource *r, 
     write_paths("may_differ", &r->may_differ, s);
     write_paths("may_be_missing", &r->may_be_missing, s);
     sink_kv_array_begin(s, "stays_behind");
-    for (const struct file_finding *f = NULL;
-         (f = next_finding(p, f, r, r->group->owner, FILE_FINDING_STAYS_BEHIND)) != NULL;)
-        sink_str(s, f->text);
+    for (const struct data_place *place = NULL;
+         (place = resource_next_data_place(r, place)) != NULL;)
+        if (place->kind == DATA_ON_OWN_DISK)
+            sink_str(s, arena_printf(&a, "it has data in %s", place->path));
     sink_end(s);
     sink_kv_array_begin(s, "standbys");
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;)

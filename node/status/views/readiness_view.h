@@ -1,7 +1,7 @@
 /* The answer to cluster.readiness: for each group and standby, what was checked, when, with which
  * outcome, and what could not be checked.
  *
- * The called node chooses a bounded list of resources, and each node describes its coverage of
+ * The called node chooses a bounded list of resources, and each node sends its results for
  * them:
  *
  *   peer.readiness  {resources: [id]}
@@ -13,7 +13,7 @@
 
 #include "node/status/views/views.h"
 
-struct coverage;
+struct check_record;
 
 enum {
     READINESS_GROUPS_MAX = 20,
@@ -25,8 +25,8 @@ enum {
  * all groups, and prefer those for which the status has a reservation. */
 void readiness_write_question(const struct view *v, const struct group *only, struct sink *s);
 /* Write this node's answer to `question`, which may be malformed. */
-void readiness_write_own(const struct coverage *c, bool has_watchdog, const struct value *question,
-                         struct sink *s);
+void readiness_write_own(const struct check_record *rec, bool has_watchdog,
+                         const struct value *question, struct sink *s);
 
 struct readiness_reply {
     const char *node;           /* The node's name. */

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/format/duration.h"
 #include "consensus/consensus.h"
+#include "node/checks/evidence.h"
 #include "node/checks/standby.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/crash_loops.h"
@@ -17,7 +18,6 @@ constexpr unsigned NAMED_MAX = 3; /* Most names that one clause lists. */
 enum danger {
     DANGER_NONE,
     DANGER_UNKNOWN, /* There is no forecast yet. */
-    DANGER_LEAVES_DATA,
     DANGER_LATE,
     DANGER_PREEMPTS,
     DANGER_OVERCOMMITS,
@@ -38,8 +38,7 @@ struct node_risk {
     bool moves_witness, needs_confirmation;
     const char *tiebreaker; /* See quorum_forecast_tiebreaker(). */
     const char *unguarded;  /* A resource whose failover could give its disk two writers. */
-    struct fault_report cut_off;
-    struct fated leaves_data; /* The resources whose data would stay behind on the node. */
+    const struct check_result *cut_off;
 };
 
 struct risks {
@@ -49,8 +48,8 @@ struct risks {
     struct disk_verdict later; /* A disk at risk in a later failover, if `.resource` is set. */
     struct fated unhealthy;    /* The groups that are already down or failing. */
     const struct view *view;
-    const struct node *unchecked; /* A node that lacks evidence on `unchecked_topic`, or NULL. */
-    enum evidence_topic unchecked_topic;
+    const struct node *unchecked; /* A node that lacks evidence on `missing_check`, or NULL. */
+    enum check_id missing_check;
     struct reservations reservations;
     struct arena arena;
 };
@@ -87,7 +86,7 @@ static void gather_node_risks(const struct view *v, const struct forecasts *f, s
             .can_be_lost = ret->quorum && n->state != NODE_DOWN,
             .forecast = &no_forecast,
             .moves_witness = quorum_needs_witness_takeover(v, UINT64_C(1) << (r - ret->of)),
-            .cut_off = evidence_against_election(standby_evidence(v->standby), v->cluster, n->id)};
+            .cut_off = evidence_against_election(standby_record(v->standby), v->cluster, n->id)};
         if (!r->can_be_lost)
             continue;
         const uint64_t lost = UINT64_C(1) << (r - ret->of);
@@ -104,30 +103,12 @@ static void gather_node_risks(const struct view *v, const struct forecasts *f, s
             r->forecast = f->of[i].node == n->id ? &f->of[i] : r->forecast;
         r->danger =
             r->forecast == &no_forecast ? DANGER_UNKNOWN : classify_node_loss_severity(r->forecast);
-        if (r->cut_off.fault != NULL)
+        if (r->cut_off != NULL)
             r->danger = DANGER_CUT_OFF;
     }
     if (v->standby != NULL)
         ret->unchecked =
-            evidence_find_gap(standby_evidence(v->standby), v->cluster, &ret->unchecked_topic);
-}
-
-static void record_data_left_behind(const struct risks *all, struct node_risk *r)
-{
-    struct fated *found = &r->leaves_data;
-
-    for (unsigned i = 0; i < all->reservations.count; i++) {
-        const struct reservation *one = &all->reservations.items[i];
-
-        if (one->kind != RESERVATION_DATA || one->node != r->node->id)
-            continue;
-        if (found->count < FORECAST_NAMES_MAX)
-            found->first[found->count].name =
-                cluster_resource(all->view->cluster, one->resource)->name;
-        found->count++;
-    }
-    if (found->count > 0 && r->danger == DANGER_NONE)
-        r->danger = DANGER_LEAVES_DATA;
+            evidence_find_gap(standby_record(v->standby), v->cluster, &ret->missing_check);
 }
 
 static void record_disk_protection_risk(struct risks *all, const struct disk_verdict *d)
@@ -158,7 +139,9 @@ static void gather_disk_risks(const struct view *v, const struct group *g, struc
         if (!resource_needs_disk_protection(g->resources[i]))
             continue;
         if (!has_hosts)
-            disk_find_possible_owners(v->cluster, standby_disk_predictions(v->standby), g, &hosts);
+            disk_find_possible_owners(
+                v->cluster, check_record_list(standby_record(v->standby), CHECK_DISK_GUARD), g,
+                &hosts);
         has_hosts = true;
         for (unsigned k = 0; k < hosts.count; k++) {
             const struct disk_verdict d =
@@ -359,16 +342,13 @@ static const char *describe_risk_of_losing_node(struct risks *all, const struct 
                             "quorum is lost until you confirm that it is off, because %s",
                             r->tiebreaker);
     if (r->danger == DANGER_CUT_OFF)
-        return arena_printf(
-            &all->arena, "everything may stop, because %s cannot open new connections to %s",
-            r->cut_off.by->name, cluster_node_name(all->view->cluster, r->cut_off.fault->about));
+        return arena_printf(&all->arena,
+                            "everything may stop, because %s cannot open new connections to %s",
+                            cluster_node_name(all->view->cluster, r->cut_off->node),
+                            cluster_node_name(all->view->cluster, (uint32_t)r->cut_off->resource));
     if (r->danger == DANGER_UNKNOWN)
         return "not computed yet";
     const char *text = describe_node_failure_forecast(&all->arena, r->forecast);
-    if (r->leaves_data.count > 0)
-        text = arena_printf(&all->arena, "%s; the data of %s", text,
-                            format_group_names_with_verb(&all->arena, &r->leaves_data,
-                                                         "stays behind", "stays behind"));
     if (r->unguarded != NULL)
         text = arena_printf(&all->arena, "%s; %s is unguarded, so data can be destroyed", text,
                             r->unguarded);
@@ -382,14 +362,8 @@ static const char *describe_risk_of_losing_node(struct risks *all, const struct 
 
 static const char *describe_missing_evidence(struct risks *all)
 {
-    static const char *const subjects[EVIDENCE_TOPIC_COUNT] = {
-        [EVIDENCE_CONNECTIONS] = "whether it can connect to the other nodes",
-        [EVIDENCE_FENCING] = "the fence devices",
-        [EVIDENCE_MACHINE] = "its machine",
-        [EVIDENCE_RESOURCES] = "whether it could start all services"};
-
-    return arena_printf(&all->arena, "No risk is known, but %s has yet to check %s",
-                        all->unchecked->name, subjects[all->unchecked_topic]);
+    return arena_printf(&all->arena, "No risk is known, but %s has yet to %s", all->unchecked->name,
+                        check_table[all->missing_check].task);
 }
 
 static const char *describe_reservations(struct risks *all)
@@ -477,8 +451,6 @@ static const char *describe_worst_consequence(struct arena *a, enum danger worst
     case DANGER_PREEMPTS:
         return is_only ? describe_preempted_groups(a, f)
                        : "some groups are stopped for a higher priority";
-    case DANGER_LEAVES_DATA:
-        return "data stays behind there; " SEE_READINESS;
     case DANGER_LATE:
         return is_only ? describe_delayed_failovers(a, &f->fates[FATE_WAITS])
                        : "some groups fail over only after a long wait";
@@ -552,8 +524,7 @@ static void write_node(struct risks *all, const struct node_risk *r, struct sink
     sink_kv_bool(s, "stops_all", r->danger == DANGER_STOPS_ALL);
     sink_kv_str(s, "fencing", fencing_step_name(r->forecast->fencing));
     sink_str(s, "check_ages_ms");
-    evidence_write_ages(evidence_of(standby_evidence(all->view->standby), r->node->id),
-                        clock_boot_ms(), s);
+    evidence_write_ages(standby_record(all->view->standby), r->node->id, s);
     for (enum fate fate = 0; fate < FATE_COUNT; fate++)
         write_groups_with_outcome(fate, &r->forecast->fates[fate], s);
     sink_end(s);
@@ -569,9 +540,6 @@ void view_risk(const struct view *v, const struct forecasts *f, bool current, st
 
     reservations_collect(v->cluster, v->standby, &all.reservations);
     gather_node_risks(v, f, &all);
-    for (struct node_risk *r = all.of; r < all.of + all.count; r++)
-        if (r->forecast->fates[FATE_MOVES].count + r->forecast->fates[FATE_WAITS].count > 0)
-            record_data_left_behind(&all, r);
     for (const struct group *g = NULL; (g = cluster_next_group(v->cluster, g)) != NULL;)
         gather_disk_risks(v, g, &all);
     gather_unhealthy_groups(v, &all);

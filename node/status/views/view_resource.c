@@ -324,7 +324,9 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
         view_nodes_without_type(v, "type_missing_on", r->type, s);
         sink_str(s, "disk_guard");
         if (resource_needs_disk_protection(r))
-            view_disk_protection(v->cluster, standby_disk_predictions(v->standby), r, NULL, s);
+            view_disk_protection(v->cluster,
+                                 check_record_list(standby_record(v->standby), CHECK_DISK_GUARD), r,
+                                 NULL, s);
         else
             sink_nil(s);
     }

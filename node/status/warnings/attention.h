@@ -81,8 +81,6 @@ struct member_facts {
     struct fork_cost fork_cost;    /* Zeros, unless the member is this node. */
     uint64_t certificate_until_ms; /* Expiry of the member's certificate; 0: none, or unknown. */
     const char *version;           /* The member's Holdfast version. */
-    uint32_t clock_against;        /* The node from whose clock the member's differs; 0: none. */
-    uint64_t clock_apart_ms;
 };
 
 /* The inputs from which health warnings are computed. Pointers are borrowed. */
@@ -106,16 +104,10 @@ struct attention_facts {
     const struct member_facts *members;
     unsigned member_count;
     struct pair pair;
-    const struct check_results *lacks;       /* The failed standby checks; NULL: none. */
-    const struct check_results *predictions; /* Predicted protection of disks; NULL: none. */
-    const struct check_results *hashes;      /* The hashes of SameFiles; NULL: none. */
-    const struct check_results *guests;      /* Summaries of definitions; NULL: none. */
-    const struct check_results *definitions; /* See standby_definition_problems(); NULL: none. */
-    const struct check_results *boot_stops;  /* See standby_boot_stops(); NULL: none. */
-    const struct check_results *unmanaged;   /* Services found running unmanaged; NULL: none. */
-    const struct file_findings *files;       /* Of comparing services' files; NULL: none. */
-    const struct evidence *evidence;         /* About the next failover; NULL: none. */
-    uint64_t boot_ms;                        /* The time by the clock of `evidence`. */
+    const struct check_record *checks; /* NULL: there are no results. */
+    /* Two lists of that record, which a validation replaces by fresh ones; NULL: none. */
+    const struct check_results *predictions, *guests;
+    uint64_t boot_ms; /* The time by the clock of `checks`. */
 };
 
 /* -------------------------------------------------------- health warnings */
@@ -149,7 +141,8 @@ struct attention_defect {
     const char *node, *text;
     /* The file, the command that accepts it, and the setting in that command; or all NULL. */
     const char *path, *accept, *setting_word;
-    bool is_in_text; /* The text of the warning has it, too. */
+    const char *remedy; /* What to do on that node; NULL: nothing is known. */
+    bool is_in_text;    /* The text of the warning has it, too. */
 };
 
 struct attention_defects {

@@ -2,14 +2,14 @@
 #include <string.h>
 
 #include "base/format/shell_quote.h"
-#include "node/checks/check_results.h"
+#include "node/checks/check_record.h"
 #include "node/status/warnings/attention_private.h"
 
 void attention_check_boot_stops(const struct finder *f)
 {
-    const struct check_results *all = f->facts->boot_stops;
+    const struct check_results *all = check_record_list(f->facts->checks, CHECK_BOOT_STOPS);
 
-    for (unsigned i = 0; all != NULL && i < all->count && i < ATTENTION_OWN_MAX; i++) {
+    for (unsigned i = 0; i < all->count && i < ATTENTION_OWN_MAX; i++) {
         const struct node *n = cluster_node(f->facts->cluster, all->items[i].node);
         const struct resource *r = cluster_resource(f->facts->cluster, all->items[i].resource);
         char *path = arena_strdup(f->a, all->items[i].text);

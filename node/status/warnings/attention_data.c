@@ -2,6 +2,7 @@
 #include "base/format/shell_quote.h"
 #include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/data_places.h"
+#include "node/checks/check_results.h"
 #include "node/status/warnings/attention_private.h"
 
 /* Return whether the data of `r` keeps its group from a node that could otherwise run it. Lost
@@ -24,19 +25,19 @@ static void add_data_of(const struct finder *f, struct attention_item *item,
                         const struct resource *r)
 {
     const struct node *owner = cluster_node(f->facts->cluster, r->group->owner);
-    const char *command =
+    const char *paths = nullptr;
+    const char *accept_all =
         arena_printf(f->a, "holdfast resource set %s", shell_operand(r->name).text);
-    const char *paths = nullptr, *accept_all = command;
 
     for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;) {
         if (p->kind != DATA_ON_OWN_DISK)
             continue;
-        struct attention_defect *d = attention_add_defect(
-            f, &item->defects, r, owner, arena_printf(f->a, "it has data in %s", p->path));
+        struct attention_defect *d = attention_add_finding(
+            f, &item->defects, r, owner,
+            &(struct check_result){.text = arena_printf(f->a, "it has data in %s", p->path),
+                                   .path = p->path,
+                                   .remedy = ""});
 
-        d->path = arena_strdup(f->a, p->path);
-        d->setting_word = arena_printf(f->a, "MayDiffer+=%s", shell_path(p->path).text);
-        d->accept = arena_printf(f->a, "%s %s", command, d->setting_word);
         d->is_in_text = item->text == nullptr;
         paths = paths == nullptr ? d->path : arena_printf(f->a, "%s, %s", paths, d->path);
         accept_all = arena_printf(f->a, "%s %s", accept_all, d->setting_word);

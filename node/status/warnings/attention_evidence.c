@@ -17,21 +17,19 @@ static const char *format_age(const struct finder *f, uint64_t checked_ms)
 /* A node that cannot reach another at all has the warning `nodes-apart`. */
 static void check_connections_to(const struct finder *f, const struct node *n)
 {
-    const struct evidence_fault *first = NULL;
+    const struct check_result *first = NULL;
     struct attention_names from = {0};
-    uint64_t checked_ms = 0;
 
     for (unsigned i = 0; i < f->facts->member_count; i++) {
         const struct member_facts *m = &f->facts->members[i];
         const struct node *by = cluster_node(f->facts->cluster, m->id);
-        const struct node_evidence *e = evidence_of(f->facts->evidence, m->id);
-        const struct evidence_fault *fault = evidence_find_fault(e, EVIDENCE_CONNECTIONS, n->id);
+        const struct check_result *fault =
+            evidence_find_fault(f->facts->checks, CHECK_CONNECTIONS, m->id, n->id);
 
         if (fault == NULL || by == NULL || by->state == NODE_DOWN || m->misses != NULL)
             continue;
         attention_names_add(&from, m->name);
         first = fault;
-        checked_ms = e->checked_ms[EVIDENCE_CONNECTIONS];
     }
     if (first == NULL)
         return;
@@ -40,7 +38,7 @@ static void check_connections_to(const struct finder *f, const struct node *n)
 
     item->text = arena_printf(
         f->a, "%s cannot open new connections to node %s, which a failover needs: %s%s",
-        attention_format_names(f, &from), n->name, first->text, format_age(f, checked_ms));
+        attention_format_names(f, &from), n->name, first->text, format_age(f, first->checked_ms));
     item->does = "uses the connections that are open, until one breaks or another node has to lead";
     item->advice =
         arena_printf(f->a, "open that TCP port in the firewalls on the way to %s", n->name);
@@ -48,15 +46,15 @@ static void check_connections_to(const struct finder *f, const struct node *n)
 
 static void check_fence_devices_of(const struct finder *f, const struct node *n)
 {
-    struct fault_report report;
+    const struct check_result *fault;
     enum fencing_outlook outlook =
-        evidence_on_fencing(f->facts->evidence, f->facts->cluster, n->id, &report);
+        evidence_on_fencing(f->facts->checks, f->facts->cluster, n->id, &fault);
 
     if (outlook == FENCING_OUTLOOK_WORKS || n->fence_levels.len == 0)
         return;
     struct attention_item *item =
         attention_add_for_object(f, ATTENTION_FENCE_DEVICE_FAILS, n->id, n->name);
-    const char *effect;
+    const char *by = cluster_node_name(f->facts->cluster, fault->node), *effect;
 
     if (outlook == FENCING_OUTLOOK_FAILS)
         effect = arena_printf(f->a, "no node could fence node %s", n->name);
@@ -67,26 +65,26 @@ static void check_fence_devices_of(const struct finder *f, const struct node *n)
             arena_printf(f->a, "only some nodes could use all fence devices of node %s", n->name);
     if (outlook == FENCING_OUTLOOK_SOME_NODES)
         item->severity = SEVERITY_NOTICE;
-    item->text = arena_printf(f->a, "%s: on %s, %s%s", effect, report.by->name, report.fault->text,
-                              format_age(f, report.checked_ms));
+    item->text = arena_printf(f->a, "%s: on %s, %s%s", effect, by, fault->text,
+                              format_age(f, fault->checked_ms));
     item->advice =
         arena_printf(f->a,
                      "check the device and its parameters in `holdfast fence list`, then "
                      "run `holdfast fence test %s` on %s",
-                     shell_operand(n->name).text, report.by->name);
+                     shell_operand(n->name).text, by);
 }
 
 static void check_machine_of(const struct finder *f, const struct node *n)
 {
-    const struct node_evidence *e = evidence_of(f->facts->evidence, n->id);
-    const struct evidence_fault *fault = evidence_find_fault(e, EVIDENCE_MACHINE, n->id);
+    const struct check_result *fault =
+        evidence_find_fault(f->facts->checks, CHECK_MACHINE, n->id, n->id);
 
     if (fault == NULL)
         return;
     struct attention_item *item = attention_add_for_object(f, ATTENTION_NODE_UNFIT, n->id, n->name);
 
-    item->text = arena_printf(f->a, "node %s %s%s", n->name, fault->text,
-                              format_age(f, e->checked_ms[EVIDENCE_MACHINE]));
+    item->text =
+        arena_printf(f->a, "node %s %s%s", n->name, fault->text, format_age(f, fault->checked_ms));
 }
 
 void attention_check_evidence(const struct finder *f)

@@ -51,8 +51,6 @@ static struct member_facts gather_facts_about_node(const struct view *v, uint32_
     if (id == v->self)
         m.fork_cost = fork_snapshot_last_cost();
     if (n != NULL) {
-        m.clock_against = standby_get_node_clock(v->standby, id).against;
-        m.clock_apart_ms = standby_get_node_clock(v->standby, id).apart_ms;
         m.deviant = replica_is_deviant(v->replica, id);
         m.trouble = get_node_reported_problem(v->exposure, n);
         m.exposed = get_node_orphan_service_warning(v->exposure, n);
@@ -121,15 +119,9 @@ static struct attention_facts gather_current_health_facts(const struct view *v, 
         .read_only =
             space_is_lacking(v->cluster, v->consensus, no_space, TEXT_BYTES) ? no_space : NULL,
         .pair = view_get_pair(v),
-        .lacks = standby_missing_prerequisites(v->standby),
-        .predictions = standby_disk_predictions(v->standby),
-        .hashes = standby_file_hashes(v->standby),
-        .guests = standby_guest_summaries(v->standby),
-        .definitions = standby_definition_problems(v->standby),
-        .boot_stops = standby_boot_stops(v->standby),
-        .unmanaged = standby_unmanaged_services(v->standby),
-        .files = standby_file_findings(v->standby),
-        .evidence = standby_evidence(v->standby),
+        .checks = standby_record(v->standby),
+        .predictions = check_record_list(standby_record(v->standby), CHECK_DISK_GUARD),
+        .guests = check_record_list(standby_record(v->standby), CHECK_GUESTS),
         .boot_ms = clock_boot_ms(),
         .copies_differ = replica_split(v->replica),
         .snapshot_fault = consensus_snapshot_fault(v->consensus),

@@ -1,13 +1,13 @@
-/* Raises the notices that follow from comparing a service's files (node/checks/files/exchange.h),
+/* Raises the notices that follow from comparing a service's files (node/checks/files/comparer.h),
  * and keeps the list of single defects that such a warning stands for. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/state/resources/sets.h"
-#include "node/checks/files/file_findings.h"
+#include "node/checks/check_record.h"
 #include "node/status/warnings/attention_private.h"
 
-struct attention_defect *attention_add_defect(const struct finder *f, struct attention_defects *l,
-                                              const struct resource *r, const struct node *n,
-                                              const char *text)
+struct attention_defect *attention_add_finding(const struct finder *f, struct attention_defects *l,
+                                               const struct resource *r, const struct node *n,
+                                               const struct check_result *found)
 {
     if (l->items == NULL) /* The last entry takes the defects that are only counted. */
         l->items = arena_alloc(f->a, (ATTENTION_DEFECTS_MAX + 1) * sizeof *l->items);
@@ -17,22 +17,15 @@ struct attention_defect *attention_add_defect(const struct finder *f, struct att
         l->count++;
     else
         l->omitted++;
-    *d =
-        (struct attention_defect){.resource = r, .node = n->name, .text = arena_strdup(f->a, text)};
-    return d;
-}
-
-struct attention_defect *attention_add_finding(const struct finder *f, struct attention_defects *l,
-                                               const struct resource *r, const struct node *n,
-                                               const struct file_finding *found)
-{
-    struct attention_defect *d = attention_add_defect(f, l, r, n, found->text);
-
+    *d = (struct attention_defect){
+        .resource = r, .node = n->name, .text = arena_strdup(f->a, found->text)};
+    if (found->remedy[0] != '\0')
+        d->remedy = arena_strdup(f->a, found->remedy);
     l->omitted += found->omitted;
     if (found->path[0] == '\0')
         return d;
     d->path = arena_strdup(f->a, found->path);
-    d->setting_word = file_finding_acceptance(found, f->a);
+    d->setting_word = check_result_acceptance(found, f->a);
     d->accept = arena_printf(f->a, "holdfast resource set %s %s",
                              shell_operand(resource_definition(r)->name).text, d->setting_word);
     return d;
@@ -75,12 +68,11 @@ static const char *format_defects_of(const struct finder *f, struct attention_it
 
 static void notice_differences(const struct finder *f, const struct node *n)
 {
-    const struct file_findings *all = f->facts->files;
     struct attention_defects defects = {0};
     struct attention_names resources = {0};
 
-    for (const struct file_finding *found = all->items; found < all->items + all->count; found++) {
-        if (found->node != n->id || found->kind != FILE_FINDING_DIFFERS)
+    RESULTS_EACH (found, check_record_defects(f->facts->checks)) {
+        if (found->node != n->id || found->kind != RESULT_DIFFERS)
             continue;
         const struct resource *r = cluster_resource(f->facts->cluster, found->resource);
 
@@ -108,66 +100,25 @@ static void notice_differences(const struct finder *f, const struct node *n)
                      n->name, format_acceptance(f, item, first));
 }
 
-/* Get the resource of a finding about data that stays behind, if it still runs on that node. */
-static const struct resource *find_writer(const struct finder *f, const struct file_finding *found)
+static void warn_of_same_files(const struct finder *f, const struct node *n)
 {
-    const struct resource *r = found->kind == FILE_FINDING_STAYS_BEHIND
-                                   ? cluster_resource(f->facts->cluster, found->resource)
-                                   : NULL;
+    struct attention_names faults = {0};
 
-    return r != NULL && r->state == RESOURCE_ONLINE && r->group->owner == found->node ? r : NULL;
-}
-
-static void add_data_of(const struct finder *f, struct attention_item *item,
-                        const struct resource *r)
-{
-    const struct file_findings *all = f->facts->files;
-    const struct node *owner = cluster_node(f->facts->cluster, r->group->owner);
-
-    for (const struct file_finding *found = all->items; found < all->items + all->count; found++)
-        if (found->resource == r->id && find_writer(f, found) != NULL)
-            attention_add_finding(f, &item->defects, r, owner, found);
-    if (item->text != NULL)
-        return;
-    item->text = arena_printf(f->a, "data of resource %s of group %s would stay behind on %s: %s",
-                              r->name, r->group->name, owner->name, format_defects_of(f, item, r));
-    item->advice = arena_printf(f->a,
-                                "keep that data on a file system of the group; if it may stay "
-                                "behind, `%s`",
-                                format_acceptance(f, item, r));
-}
-
-/* The first resources get a notice each, and the rest share one. */
-static void notice_data_that_stays_behind(const struct finder *f)
-{
-    const struct file_findings *all = f->facts->files;
-    struct attention_item *item = NULL;
-    unsigned count = 0;
-
-    for (const struct file_finding *found = all->items; found < all->items + all->count; found++) {
-        const struct resource *r = found->rank == 0 ? find_writer(f, found) : NULL;
-
-        if (r == NULL)
-            continue;
-        if (count < ATTENTION_OWN_MAX) {
-            item = attention_add_for_object(f, ATTENTION_DATA_STAYS_BEHIND, r->id, r->name);
-        } else {
-            item = count > ATTENTION_OWN_MAX
-                       ? item
-                       : attention_add(f, ATTENTION_DATA_STAYS_BEHIND, "others");
-            attention_names_add(&item->names, r->name);
-        }
-        count++;
-        add_data_of(f, item, r);
-    }
+    RESULTS_EACH (found, check_record_defects(f->facts->checks))
+        if (found->node == n->id && found->kind == RESULT_NOT_SAME &&
+            cluster_resource(f->facts->cluster, found->resource) != NULL)
+            attention_names_add(&faults, arena_strdup(f->a, found->text));
+    if (faults.count > 0)
+        attention_add_for_object(f, ATTENTION_FILES_DIFFER, n->id, n->name)->text =
+            arena_printf(f->a, "on node %s, %s", n->name, attention_format_names(f, &faults));
 }
 
 void attention_check_files(const struct finder *f)
 {
-    if (f->facts->files == NULL || f->facts->files->count == 0)
-        return;
-    for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;)
-        if (n->state != NODE_DOWN)
-            notice_differences(f, n);
-    notice_data_that_stays_behind(f);
+    for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;) {
+        if (n->state == NODE_DOWN)
+            continue;
+        warn_of_same_files(f, n);
+        notice_differences(f, n);
+    }
 }

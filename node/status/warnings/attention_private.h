@@ -32,13 +32,10 @@ const char *attention_format_time_until(const struct finder *f, uint64_t until_m
 void attention_add_title_and_actions(const struct finder *f, struct attention_item *item);
 
 /* Add a defect for the caller to complete. Beyond ATTENTION_DEFECTS_MAX, it is only counted. */
-struct attention_defect *attention_add_defect(const struct finder *f, struct attention_defects *l,
-                                              const struct resource *r, const struct node *n,
-                                              const char *text);
-struct file_finding;
+struct check_result;
 struct attention_defect *attention_add_finding(const struct finder *f, struct attention_defects *l,
                                                const struct resource *r, const struct node *n,
-                                               const struct file_finding *found);
+                                               const struct check_result *found);
 /* Return whether node `n` may have to take over `r`, which may be NULL. */
 bool node_is_failover_target(const struct node *n, const struct resource *r);
 

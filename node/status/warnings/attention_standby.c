@@ -1,8 +1,7 @@
 /* Warns of nodes that could not take over a group: a standby check has found a prerequisite missing
  * (node/checks/standby.h), or a start was refused. There is one warning for each node. Also
- * warns of groups that no other node may run, and of nodes whose clock, release or SameFiles have
- * drifted from the others. */
-#include <ctype.h>
+ * warns of groups that no other node may run, and of nodes whose clock or release has drifted
+ * from the others. */
 #include <string.h>
 
 #include "base/format/duration.h"
@@ -10,13 +9,10 @@
 #include "groupmgr/state/cluster_stop.h"
 #include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/sets.h"
-#include "node/checks/check_results.h"
 #include "node/checks/drift.h"
-#include "node/checks/files/file_findings.h"
+#include "node/checks/evidence.h"
 #include "node/checks/files/survey_terms.h"
-#include "node/checks/same_files.h"
 #include "node/status/warnings/attention_private.h"
-#include "resources/os/file_hashes.h"
 
 bool node_is_failover_target(const struct node *n, const struct resource *r)
 {
@@ -30,51 +26,61 @@ static bool is_running_copy_on(const struct node *n, const struct resource *r)
            r->state == RESOURCE_ONLINE;
 }
 
-/* A failed group gets another warning, which has the missing prerequisite as its cause. Findings
- * about files are shown nevertheless, since a service that lacks a file merely exits. */
-static bool lack_is_shown(const struct node *n, const struct resource *r)
+static bool is_about_files(const struct check_result *defect)
 {
+    return defect->check >= CHECK_FILES && defect->check <= CHECK_PORTS;
+}
+
+/* A failed group gets another warning, which has the missing prerequisite as its cause. Defects of
+ * files are shown nevertheless, since a service that lacks a file merely exits. */
+static bool defect_is_shown(const struct finder *f, const struct node *n,
+                            const struct check_result *defect)
+{
+    const struct resource *r = cluster_resource(f->facts->cluster, defect->resource);
+
+    if (is_about_files(defect))
+        return node_is_failover_target(n, r);
     return is_running_copy_on(n, r) ||
            (node_is_failover_target(n, r) && r->group->state != GROUP_FAILED);
 }
 
-/* A start may pull a missing image, and another image may do as well, so that is only a notice. */
-static enum attention_kind kind_of_lack(const char *text)
+/* Return whether another check of the same resource has named the file of `defect`. */
+static bool is_named_elsewhere(const struct finder *f, const struct node *n,
+                               const struct check_results *all, const struct check_result *defect)
 {
-    return lack_is_about_image(text) ? ATTENTION_IMAGE_MISSING : ATTENTION_STANDBY_UNFIT;
+    const struct check_result *first = check_results_find(all, n->id, defect->resource);
+
+    return is_about_files(defect) && !is_about_files(first) && defect_is_shown(f, n, first) &&
+           check_result_is_named_in(defect, first->text);
 }
 
-/* List what keeps `n` from taking over: first the missing prerequisites, then the files. Returns
- * whether the starts may work nevertheless. */
+/* List what keeps `n` from taking over, beginning with the first defect of each resource. A start
+ * may pull a missing image, so that is a notice of its own. Returns whether the starts may work
+ * nevertheless. */
 static bool list_defects(const struct finder *f, const struct node *n,
-                         const struct check_results *lacks, enum attention_kind kind,
+                         const struct check_results *all, enum attention_kind kind,
                          struct attention_defects *defects)
 {
-    const struct file_findings *files = kind == ATTENTION_STANDBY_UNFIT ? f->facts->files : NULL;
     bool may_start = false;
 
-    for (unsigned i = 0; i < lacks->count; i++) {
-        if (lacks->items[i].node != n->id || kind_of_lack(lacks->items[i].text) != kind)
-            continue;
-        const struct resource *r = cluster_resource(f->facts->cluster, lacks->items[i].resource);
+    for (unsigned round = 0; round < 2; round++) {
+        uint64_t previous = 0;
 
-        if (!lack_is_shown(n, r))
-            continue;
-        attention_add_defect(f, defects, r, n, lacks->items[i].text);
-        may_start |= lack_may_allow_start(lacks->items[i].text);
-    }
-    may_start |= defects->count == 0;
-    for (unsigned i = 0; files != NULL && i < files->count; i++) {
-        const struct file_finding *found = &files->items[i];
+        RESULTS_EACH (defect, all) {
+            bool belongs = kind == ATTENTION_IMAGE_MISSING ? defect->kind == RESULT_NO_IMAGE
+                                                           : result_spoils_takeover(defect->kind);
 
-        if (found->node != n->id || found->kind != FILE_FINDING_UNFIT)
-            continue;
-        const struct resource *r = cluster_resource(f->facts->cluster, found->resource);
+            if (defect->node != n->id || !belongs || !defect_is_shown(f, n, defect) ||
+                is_named_elsewhere(f, n, all, defect))
+                continue;
+            bool is_first = defect->resource != previous;
 
-        if (node_is_failover_target(n, r) &&
-            !(lack_is_shown(n, r) &&
-              file_finding_is_named_in(found, check_results_find_text(lacks, n->id, r->id))))
-            attention_add_finding(f, defects, r, n, found);
+            previous = defect->resource;
+            may_start |= is_first && defect->kind != RESULT_CANNOT_START;
+            if (is_first == (round == 0))
+                attention_add_finding(f, defects, cluster_resource(f->facts->cluster, previous), n,
+                                      defect);
+        }
     }
     return may_start;
 }
@@ -201,113 +207,12 @@ static bool node_with_id_is_up(const struct finder *f, uint32_t id)
     return n != NULL && n->state != NODE_DOWN;
 }
 
-static const char *get_file_hash_on_node(const struct finder *f, const struct node *n,
-                                         const struct resource *r, unsigned position)
-{
-    const char *hash = same_files_hash(f->facts->hashes, n->id, r, position);
-
-    return n->state != NODE_DOWN && hash != NULL && isxdigit((unsigned char)hash[0]) ? hash : NULL;
-}
-
-/* Get a node whose copy of a file equals that of most nodes. The group's owner wins a tie. */
-static const struct node *find_node_with_majority_hash(const struct finder *f,
-                                                       const struct resource *r, unsigned position)
-{
-    const struct node *nodes[NODES_MAX], *best = NULL;
-    const char *hashes[NODES_MAX + 1];
-    unsigned count = 0, most = 0;
-
-    for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;)
-        if ((hashes[count] = get_file_hash_on_node(f, n, r, position)) != NULL)
-            nodes[count++] = n;
-    for (unsigned i = 0; i < count; i++) {
-        unsigned votes = nodes[i]->id == r->group->owner;
-
-        for (unsigned k = 0; k < count; k++)
-            votes += memcmp(hashes[i], hashes[k], FILE_HASH_CHARS) == 0 ? 2 : 0;
-        best = votes > most ? nodes[i] : best;
-        most = votes > most ? votes : most;
-    }
-    return best;
-}
-
-static bool is_reported_as_unfit(const struct finder *f, const struct node *n,
-                                 const struct resource *r, const char *path)
-{
-    const struct file_findings *all = f->facts->files;
-
-    for (unsigned i = 0; all != NULL && i < all->count; i++)
-        if (all->items[i].resource == r->id && all->items[i].node == n->id &&
-            all->items[i].kind == FILE_FINDING_UNFIT && strcmp(all->items[i].path, path) == 0)
-            return node_is_failover_target(n, r);
-    return false;
-}
-
-static void compare_file_across_nodes(const struct finder *f, const struct resource *r,
-                                      const char *path, unsigned position,
-                                      struct attention_names faults[NODES_MAX])
-{
-    const struct node *usual = find_node_with_majority_hash(f, r, position), *n = NULL;
-
-    for (unsigned i = 0; (n = cluster_next_node(f->facts->cluster, n)) != NULL; i++) {
-        const char *hash = same_files_hash(f->facts->hashes, n->id, r, position), *fault;
-
-        if (hash == NULL || n->state == NODE_DOWN)
-            continue;
-        if (is_reported_as_unfit(f, n, r, path))
-            continue;
-        if (hash[0] == FILE_HASH_MISSING)
-            fault = "is missing";
-        else if (get_file_hash_on_node(f, n, r, position) == NULL)
-            fault =
-                arena_printf(f->a, "is not a readable file of at most %d MiB", FILE_HASHED_MIB_MAX);
-        else if (memcmp(hash, get_file_hash_on_node(f, usual, r, position), FILE_HASH_CHARS) != 0)
-            fault = arena_printf(f->a, "differs from the file on %s", usual->name);
-        else
-            continue;
-        attention_names_add(&faults[i],
-                            arena_printf(f->a, "%s of resource %s %s", path, r->name, fault));
-    }
-}
-
-static void compare_group_files(const struct finder *f, const struct group *g,
-                                struct attention_names faults[NODES_MAX])
-{
-    for (unsigned i = 0; g->set == NULL && i < g->resource_count; i++) {
-        const struct strings *paths = &g->resources[i]->same_files;
-        unsigned position = 0;
-
-        for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
-            compare_file_across_nodes(f, g->resources[i], paths->text + at, position++, faults);
-    }
-}
-
-static void warn_of_differing_files(const struct finder *f)
-{
-    const struct cluster *c = f->facts->cluster;
-    struct attention_names faults[NODES_MAX] = {0}, *of = faults;
-
-    if (f->facts->hashes == NULL || f->facts->hashes->count == 0)
-        return;
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        compare_group_files(f, g, faults);
-    for (const struct group *set = NULL; (set = cluster_next_set(c, set)) != NULL;)
-        compare_group_files(f, set, faults);
-    for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL; of++) {
-        if (of->count == 0)
-            continue;
-        struct attention_item *item =
-            attention_add_for_object(f, ATTENTION_FILES_DIFFER, n->id, n->name);
-        item->text = arena_printf(f->a, "on node %s, %s", n->name, attention_format_names(f, of));
-    }
-}
-
 static void warn_of_guest_definitions(const struct finder *f, const struct node *n)
 {
-    const struct check_results *all = f->facts->definitions;
+    const struct check_results *all = check_record_list(f->facts->checks, CHECK_DEFINITIONS);
     struct attention_item *item = NULL;
 
-    for (unsigned i = 0; all != NULL && i < all->count; i++) {
+    for (unsigned i = 0; i < all->count; i++) {
         const struct resource *r = cluster_resource(f->facts->cluster, all->items[i].resource);
 
         if (all->items[i].node != n->id || r == NULL)
@@ -325,18 +230,20 @@ static void check_clocks(const struct finder *f)
 {
     struct attention_item *item = NULL;
 
-    for (unsigned i = 0; i < f->facts->member_count; i++) {
-        const struct member_facts *m = &f->facts->members[i];
+    RESULTS_EACH (fault, check_record_list(f->facts->checks, CHECK_CLOCK)) {
+        uint32_t against = (uint32_t)fault->resource;
 
-        if (!node_with_id_is_up(f, m->id) || !node_with_id_is_up(f, m->clock_against))
+        if (!node_with_id_is_up(f, fault->node) || !node_with_id_is_up(f, against))
             continue;
+        const char *name = cluster_node_name(f->facts->cluster, fault->node);
+
         if (item == NULL) {
             item = attention_add(f, ATTENTION_CLOCK_DIFFERS, NULL);
-            item->text = arena_printf(f->a, "the clocks of %s and %s are %s apart", m->name,
-                                      cluster_node_name(f->facts->cluster, m->clock_against),
-                                      text_duration(f->a, m->clock_apart_ms));
+            item->text = arena_printf(f->a, "the clocks of %s and %s are %s apart", name,
+                                      cluster_node_name(f->facts->cluster, against),
+                                      text_duration(f->a, fault->value));
         }
-        attention_names_add(&item->names, m->name);
+        attention_names_add(&item->names, name);
     }
 }
 
@@ -366,7 +273,8 @@ static void check_versions(const struct finder *f)
 void attention_check_failover_targets(const struct finder *f)
 {
     const struct cluster *c = f->facts->cluster;
-    struct check_results lacks = check_results_with_refused_starts(f->facts->lacks, c);
+    struct check_results lacks =
+        evidence_add_refused_starts(check_record_defects(f->facts->checks), c);
 
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         if (n->state == NODE_DOWN)
@@ -378,7 +286,6 @@ void attention_check_failover_targets(const struct finder *f)
     }
     check_results_release(&lacks);
     attention_check_evidence(f);
-    warn_of_differing_files(f);
     check_clocks(f);
     check_versions(f);
 }

@@ -1,6 +1,7 @@
 /* Warns of services that run outside the cluster's control (node/checks/unmanaged/unmanaged.h). */
 #include "base/format/shell_quote.h"
 #include "groupmgr/state/management.h"
+#include "node/checks/check_record.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/status/warnings/attention_private.h"
 
@@ -20,7 +21,8 @@ static bool evaluate_finding(const struct finder *f, const struct check_result *
     if (r == NULL)
         return false;
     ret->resource = r;
-    unmanaged_find_places(c, f->facts->unmanaged, r, r->group->owner, &ret->places);
+    unmanaged_find_places(c, check_record_list(f->facts->checks, CHECK_UNMANAGED), r,
+                          r->group->owner, &ret->places);
     if (ret->places.count == 0 || ret->places.nodes[0]->id != finding->node)
         return false;
     /* The other instance may have been stopped just before the cluster started its own. */
@@ -88,7 +90,7 @@ static void describe_unmanaged_run(const struct finder *f, const struct sighting
 
 static void warn_of_kind(const struct finder *f, enum attention_kind kind)
 {
-    const struct check_results *findings = f->facts->unmanaged;
+    const struct check_results *findings = check_record_list(f->facts->checks, CHECK_UNMANAGED);
     struct attention_names others = {0};
     struct sighting s;
     unsigned own = 0;
@@ -121,7 +123,7 @@ static void warn_of_kind(const struct finder *f, enum attention_kind kind)
 
 void attention_check_unmanaged_services(const struct finder *f)
 {
-    if (f->facts->unmanaged == NULL || cluster_management(f->facts->cluster) != MANAGEMENT_MANAGED)
+    if (cluster_management(f->facts->cluster) != MANAGEMENT_MANAGED)
         return;
     warn_of_kind(f, ATTENTION_RUNS_TWICE);
     warn_of_kind(f, ATTENTION_RUNS_UNMANAGED);

@@ -9,13 +9,11 @@
 #include "base/value.h"
 #include "groupmgr/groupmgr.h"
 
-struct evidence;
-struct file_findings;
+struct check_record;
 struct standby;
 
 /* The kinds of reservation, the most telling first. */
 enum reservation_kind {
-    RESERVATION_DATA,    /* A service writes data that would stay behind on its owner. */
     RESERVATION_FINDING, /* A check on a standby has found a fault or a difference. */
     RESERVATION_UNSEEN,  /* A check is not possible. */
     RESERVATION_PENDING, /* A check has yet to be made. */
@@ -23,7 +21,7 @@ enum reservation_kind {
 
 struct reservation {
     enum reservation_kind kind;
-    uint32_t node;     /* The standby; for RESERVATION_DATA, the owner. */
+    uint32_t node;     /* The standby. */
     uint64_t resource; /* 0: any resource that the node would take over. */
     const char *text;  /* "n2 could not compare the files of resource app" */
 };
@@ -38,10 +36,9 @@ struct reservations {
 /* The words with which a narrowed claim ends. */
 #define SEE_READINESS "see `holdfast cluster readiness`"
 
-/* Collect the reservations from the gaps in `evidence`, and from the findings `files`.
- * Both may be NULL. Pure. */
-void reservations_derive(const struct cluster *c, const struct evidence *evidence,
-                         const struct file_findings *files, struct reservations *ret);
+/* Collect the reservations from the results of CHECK_RESOURCES in `rec`, which may be NULL. */
+void reservations_derive(const struct cluster *c, const struct check_record *rec,
+                         struct reservations *ret);
 /* Like reservations_derive(), with what `s` knows now. `s` may be NULL. Loop thread. */
 void reservations_collect(const struct cluster *c, const struct standby *s,
                           struct reservations *ret);

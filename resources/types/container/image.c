@@ -1,11 +1,9 @@
 #include "resources/types/container/image.h"
 
 #include "base/clock.h"
-#include "base/digest.h"
 #include "base/error.h"
 #include "resources/driver/secrets.h"
 #include "resources/driver/standby_question.h"
-#include "resources/driver/standby_service.h"
 #include "resources/types/container/engine.h"
 
 enum pull_policy { PULL_NEVER, PULL_MISSING, PULL_ALWAYS };
@@ -111,16 +109,6 @@ static const char *pull_image(struct driver *d, const char *image)
     return answer.ok ? p.error : answer.text;
 }
 
-/* A start would use this node's image, even if the name stands for another one by now. */
-static void observe_image(struct driver *d, const char *image, const json_t *found)
-{
-    const char *id = json_text(json_object_get(found, "Id"));
-
-    if (value_is_true(d->question, "observe") && id[0] != '\0')
-        standby_print_observation("image", digest_bytes(id, strlen(id)),
-                                  arena_printf(&d->call, STANDBY_OTHER_IMAGE "%s", image));
-}
-
 enum driver_outcome image_ensure_present(struct driver *d)
 {
     const char *image = driver_text(d, "Image"), *error;
@@ -136,10 +124,8 @@ enum driver_outcome image_ensure_present(struct driver *d)
     found = engine_call_api(d, &inspection);
     if (!found.ok && found.status != HTTP_NOT_FOUND)
         return fail_with_reply(&found, "look for the image");
-    if (found.ok && policy != PULL_ALWAYS) {
-        observe_image(d, image, found.body);
+    if (found.ok && policy != PULL_ALWAYS)
         return DRIVER_DONE;
-    }
     if (policy == PULL_NEVER)
         return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                                  "the image %s is not on this node; load it, or set Pull=missing",
@@ -158,8 +144,7 @@ enum driver_outcome image_ensure_present(struct driver *d)
 
 enum driver_outcome image_check_available(struct driver *d)
 {
-    bool matters = driver_number(d, "Pull") == PULL_NEVER || start_check_is_thorough(d->question) ||
-                   value_is_true(d->question, "observe");
+    bool matters = driver_number(d, "Pull") == PULL_NEVER || start_check_is_thorough(d->question);
 
     return matters ? image_ensure_present(d) : DRIVER_DONE;
 }

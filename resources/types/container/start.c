@@ -267,9 +267,7 @@ enum driver_outcome container_could_start(struct driver *d)
         return DRIVER_DONE;
     }
     if (driver_provider_may_create(d, NULL))
-        return start_check_is_thorough(d->question) || value_is_true(d->question, "observe")
-                   ? check_image_only(d)
-                   : DRIVER_DONE;
+        return start_check_is_thorough(d->question) ? check_image_only(d) : DRIVER_DONE;
     outcome = spec_build_create_request(d, "", &spec);
     if (outcome == DRIVER_DONE)
         outcome = engine_check_usable(d);

@@ -766,8 +766,7 @@ static enum driver_outcome validate_on_standby(struct driver *d)
         return DRIVER_DONE;
     if (e.code == ERROR_RESOURCE_CALL_TIMED_OUT)
         return driver_fail(e.code, STANDBY_UNCHECKED "the agent's validate-all timed out");
-    return driver_fail(e.code, "%s%s",
-                       ocf_failure_may_need_dependency(d, &resource.agent) ? STANDBY_UNSURE : "",
+    return driver_fail(e.code, "%s%s", ocf_failure_may_need_dependency(d) ? STANDBY_UNSURE : "",
                        is_periodic ? "the agent's validate-all fails: " STANDBY_DETAILS : e.text);
 }
 

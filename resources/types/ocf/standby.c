@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/array.h"
 #include "base/error.h"
+#include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "resources/driver/handler/service_variables.h"
@@ -83,30 +85,15 @@ static const char *find_dead_link(struct driver *d, const struct agent *agent)
     return dead != NULL ? arena_printf(&d->call, "interface %s has no carrier", dead) : NULL;
 }
 
-static const char *find_data_user(struct driver *d, const struct agent *agent)
-{
-    const char *named = list_parameters(d, "user pgdba")[0];
-
-    if (named != NULL)
-        return named;
-    return text_starts_with(agent->name, "pgsql") ? "postgres" : agent->name;
-}
-
 /* An agent runs as root, and may prepare anything. It may also set LD_LIBRARY_PATH, but not for the
  * programs of the system. */
-static const char *check_programs_and_their_files(struct driver *d, const struct agent *agent)
+static const char *check_libraries(struct driver *d, const struct agent *agent)
 {
-    const struct standby_service service = {
-        .question = d->question,
-        .name = strcmp(agent->name, "apache") == 0 ? "apache2" : agent->name,
-        .arguments = list_parameters(d, "config configfile conffile"),
-        .data_user = find_data_user(d, agent),
-        .may_prepare = true};
+    const struct standby_service service = {.question = d->question, .may_prepare = true};
     const char *lack = NULL;
 
     if (strcmp(agent->provider, "heartbeat") != 0)
         return NULL;
-    standby_observe_service(&service);
     for (const char *const *program = list_parameters(d, "binary binfile httpd pgctl");
          lack == NULL && *program != NULL; program++)
         lack = standby_check_libraries(&service, *program, &d->call);
@@ -172,11 +159,27 @@ const char *ocf_test_configuration(struct driver *d)
     return standby_test_configuration(&test, &d->call);
 }
 
-bool ocf_failure_may_need_dependency(struct driver *d, const struct agent *agent)
+/* Return whether a parameter of the agent, or a small file that it names, contains `text`. */
+static bool settings_mention(struct driver *d, const char *text)
+{
+    constexpr size_t FILE_BYTES_MAX = 256 << 10;
+
+    for (const char *const *value = list_parameters(d, NULL); *value != NULL; value++) {
+        [[gnu::cleanup(bytes_release)]] struct bytes file = BYTES_INIT;
+        struct stat kind;
+        bool is_read = **value == '/' && stat(*value, &kind) == 0 && S_ISREG(kind.st_mode) &&
+                       file_load(*value, O_NONBLOCK, FILE_BYTES_MAX, &file) && file.len > 0;
+
+        if (strstr(*value, text) != NULL ||
+            (is_read && memmem(file.data, file.len, text, strlen(text)) != NULL))
+            return true;
+    }
+    return false;
+}
+
+bool ocf_failure_may_need_dependency(struct driver *d)
 {
     const struct value *addresses = value_get_array(d->question, "only_addresses");
-    const struct standby_service service = {
-        .question = d->question, .name = agent->name, .arguments = list_parameters(d, NULL)};
     char output[PROGRAM_TAIL_BYTES] = "";
 
     if (addresses == NULL)
@@ -186,7 +189,7 @@ bool ocf_failure_may_need_dependency(struct driver *d, const struct agent *agent
         const char *ip = address->type == VALUE_STR ? address->str : "";
 
         ip = arena_strndup(&d->call, ip, strcspn(ip, "/"));
-        if (strstr(output, ip) != NULL || standby_service_mentions(&service, ip))
+        if (strstr(output, ip) != NULL || settings_mention(d, ip))
             return true;
     }
     return strcasestr(output, strerror(EADDRNOTAVAIL)) != NULL;
@@ -201,7 +204,7 @@ enum driver_outcome ocf_check_files(struct driver *d)
         lack = standby_check_program(d->question, agent.path, &d->call);
         lack = lack != NULL ? lack : find_missing_parameter_file(d, &agent);
         lack = lack != NULL ? lack : find_dead_link(d, &agent);
-        lack = lack != NULL ? lack : check_programs_and_their_files(d, &agent);
+        lack = lack != NULL ? lack : check_libraries(d, &agent);
     }
     return lack == NULL ? DRIVER_DONE
                         : driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND, "%s", lack);

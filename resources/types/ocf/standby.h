@@ -11,7 +11,7 @@ enum driver_outcome ocf_check_files(struct driver *d);
 /* Return whether the agent's validation, which has just failed, may have failed only because a
  * dependency is offline. A floating IP counts only if the service or the agent's output names it.
  */
-bool ocf_failure_may_need_dependency(struct driver *d, const struct agent *agent);
+bool ocf_failure_may_need_dependency(struct driver *d);
 /* Describe a known side effect of the agent's validate-all that is safe only before a start, to
  * follow the words "it could"; NULL if none is known. */
 const char *ocf_validation_side_effect(const struct instance *in);

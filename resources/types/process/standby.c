@@ -62,7 +62,6 @@ int process_could_start(void)
     lack = lack != NULL ? lack : standby_check_shell_command(q.question, "CommandLine", &q.a);
     lack = lack != NULL ? lack : test_configuration(&q);
     lack = check_health_command_programs(q.question, lack, &q.a);
-    standby_observe_shell_command(q.question, "CommandLine", &q.a);
     if (lack != NULL)
         puts(lack);
     arena_release(&q.a);

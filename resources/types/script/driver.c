@@ -241,14 +241,11 @@ static const char *test_configuration(struct driver *d, const struct standby_ser
 
 static enum driver_outcome script_could_start(struct driver *d)
 {
-    struct standby_service service = {.question = d->question,
-                                      .user = driver_text(d, "User"),
-                                      .environment = driver_list_property(d, "Environment"),
-                                      .may_prepare = true};
+    const struct standby_service service = {.question = d->question,
+                                            .user = driver_text(d, "User"),
+                                            .environment = driver_list_property(d, "Environment")};
     const char *lack = standby_check_account(driver_text(d, "User"), "", &d->call);
 
-    standby_observe_service(&service);
-    service.may_prepare = false; /* The script cannot provide the libraries of its interpreter. */
     if (lack == NULL)
         lack = standby_check_program(d->question, driver_text(d, "ScriptFilepath"), &d->call);
     if (lack == NULL)

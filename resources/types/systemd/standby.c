@@ -288,49 +288,20 @@ static const char *const *list_managed_directories(const struct service *s, stru
     return paths;
 }
 
-/* Get the arguments of ExecStart, with the values from Environment for whole words `$NAME`. */
-static const char *const *expand_arguments(const struct service *s, struct arena *a)
-{
-    size_t count = 0;
-
-    while (s->exec_start.arguments[count] != NULL)
-        count++;
-    const char **words = arena_alloc(a, (count + 1) * sizeof *words);
-    for (size_t i = 1; i < count; i++) {
-        const char *word = s->exec_start.arguments[i], *name = word + strspn(word, "${");
-        size_t len = strcspn(name, "}");
-
-        words[i - 1] = word;
-        for (const char **entry = s->environment; word[0] == '$' && *entry != NULL; entry++)
-            if (strncmp(*entry, name, len) == 0 && (*entry)[len] == '=')
-                words[i - 1] = *entry + len + 1;
-    }
-    return words;
-}
-
-static void check_program_and_its_files(struct driver *d, const struct service *s)
+static void check_libraries(struct driver *d, const struct service *s)
 {
     struct arena *a = &d->call;
     const char *program = resolve_program(s, s->exec_start.program, a);
-    bool chowns_state = s->dynamic_user || s->directories[1][0] != NULL;
-    struct standby_service service = {
-        .question = d->question,
-        .user = s->dynamic_user ? "nobody" : s->user,
-        .group = s->dynamic_user ? "" : s->group,
-        .supplementary_groups = s->supplementary_groups,
-        .name = strncmp(basename(program), "apache", 6) == 0 ? "apache2" : basename(program),
-        .arguments = expand_arguments(s, a),
-        .environment = s->environment,
-        .environment_files = s->environment_files,
-        .working_directory = s->working_directory,
-        .managed_directories = list_managed_directories(s, a),
-        .data_user = chowns_state ? "" : NULL,
-        .may_prepare = may_prepare_files(s) || s->has_own_mounts};
+    const struct standby_service service = {.question = d->question,
+                                            .user = s->dynamic_user ? "nobody" : s->user,
+                                            .group = s->dynamic_user ? "" : s->group,
+                                            .supplementary_groups = s->supplementary_groups,
+                                            .environment = s->environment,
+                                            .environment_files = s->environment_files,
+                                            .working_directory = s->working_directory,
+                                            .may_prepare =
+                                                may_prepare_files(s) || s->has_own_mounts};
 
-    if (name_is_in_list(basename(program), "sh bash dash"))
-        for (const char *const *word = service.arguments; *word != NULL; word++)
-            standby_allow_for_earlier_commands(&service, *word);
-    standby_observe_service(&service);
     record_missing_prerequisite(d, s, standby_check_libraries(&service, program, a), true);
 }
 
@@ -401,7 +372,7 @@ enum driver_outcome check_unit_prereqs(struct driver *d, struct manager *m, cons
     if (s->exec_condition.any)
         record_finding(d, s, FINDING_SKIPPED, "ExecCondition= is run only by a start");
     if (!unit_has_own_root_directory(s) && s->exec_start.program != NULL && !s->need_daemon_reload)
-        check_program_and_its_files(d, s);
+        check_libraries(d, s);
     if (findings[FINDING_MISSING] == NULL && s->exec_start.program != NULL)
         check_configuration(d, s);
     for (unsigned kind = 0; kind < FINDING_COUNT; kind++)

@@ -190,23 +190,6 @@ class MissingImage(Fault):
         return self.client.succeeds(f"curl -sm 2 http://{host.address}:{self.port}/")
 
 
-class OtherImageUnderTheTag(MissingImage):
-    named = "localhost/app:1"
-    planting = f"podman tag {IMAGE} localhost/app:1"
-    repairing = "podman load -i /shared/app.tar"
-
-    def set_up(self) -> None:
-        for host in self.owner, self.standby:
-            Engine(host, "podman")
-        self.owner.sh("""echo 2 >/tmp/image/schema; tar -C /tmp/image -cf /tmp/new.tar .
-            podman import /tmp/new.tar localhost/app:1
-            podman save -o /shared/app.tar localhost/app:1""")
-        self.repair()
-        self.create(self.app, "podman", "Image=localhost/app:1", "Network=host", "StopTimeout=1s",
-                    f"Command=sh -c 'cat /schema && exec httpd -f -p {self.port} -h /bin'",
-                    f"ReadyTcp={self.port}")
-
-
 class PortTaken(Fault):
     named = r"app\d.*uses port"
     repairing = "systemctl stop other"

@@ -29,8 +29,7 @@ SCENES = [
           latent.RejectedPort),
     scene("disks", latent.FileSystemInFstab, latent.UnmappedLun, latent.OtherUidOnSharedDisk,
           why_not=why_no_scsi_disks()),
-    scene("twins", latent.CloneWithTheSameLabel, latent.OtherImageUnderTheTag,
-          why_not=why_no_scsi_disks() or engines.why_not("podman")),
+    scene("twins", latent.CloneWithTheSameLabel, why_not=why_no_scsi_disks()),
     scene("guests", latent.UnmountedGuestStorage, latent.MissingBridge, why_not=why_no_guests())]
 
 

@@ -202,6 +202,26 @@ def test_a_spare_copy_is_compared_with_a_running_one(hosts):
     wait_for_paths(n3, "unfit", ("n2", "/opt/worker.py"), ("n3", "/opt/worker.py"))
 
 
+def test_running_copies_are_compared_only_in_their_same_files(hosts):
+    n1, n2, n3 = hosts
+    install(hosts, "proxy", "open('/etc/proxy.own').read()")
+    for node in hosts:
+        node.write("/etc/proxy.own", node.name)
+        node.write("/etc/proxy.same", "other" if node is n3 else "same", 0o600)
+    n1.sh("""holdfast group create proxy --copies all
+        holdfast resource create proxy/proxy-app --type systemd:proxy SameFiles=/etc/proxy.same
+        holdfast group online proxy --wait""")
+
+    def status() -> str:
+        return " ".join(n2.holdfast("cluster", "status").split())
+
+    wait_for(lambda: "on node n3, /etc/proxy.same of resource proxy-app differs from the file on n1"
+             in status(), "the status names the file", PATIENCE_S)
+    assert "on node n2" not in status() and "proxy.own" not in status()
+    n3.write("/etc/proxy.same", "same", 0o600)
+    wait_for(lambda: "proxy.same" not in status(), "the warning ends", PATIENCE_S)
+
+
 def test_the_last_specification_outlives_its_owner_and_failed_starts():
     with cluster(3, lease_ms=None) as (n1, n2, n3):
         n1.write("/opt/api.py", IDLE)

@@ -1,4 +1,5 @@
-"""What a deep standby check finds out about a service's libraries, certificates and directories."""
+"""What a standby finds out about a service's libraries and configuration, and about its files if
+the start was not observed."""
 import os
 import pathlib
 import subprocess
@@ -9,7 +10,7 @@ import pytest
 from hosts import BUILD, wait_for
 
 DEEP = {"thorough": True, "periodic": True, "observe": True}
-NGINX_FAILS = "the configuration test of nginx fails: `holdfast cluster validate` shows why"
+NGINX_FAILS = "the configuration test of nginx fails"
 
 
 @pytest.fixture
@@ -22,19 +23,19 @@ def top():
 
 def check(properties, program="holdfast-monitor", kind="Generic Application", before=(), env=None,
           **more):
-    """Returns the answer, and the observations as {key: (value, text)}."""
+    """Returns the answer, and the failure of the configuration test, if any, in a list."""
     question = {"type": kind, "dir": "/", "properties": properties, "node": "n1", "group": "g",
                 "resource": "r", **DEEP, **more}
     lines = subprocess.run([*before, BUILD / program, "could-start"], input=msgpack.packb(question),
                            env=env, check=True, stdout=subprocess.PIPE).stdout.decode().splitlines()
     seen = [line.split(" ", 2) for line in lines if line.startswith("seen=")]
-    return "".join(lines[len(seen):]), {key: (value, text) for key, value, text in seen}
+    return "".join(lines[len(seen):]), [text for _, _, text in seen if text]
 
 
-def suspected(command, before=(), mounts=(), **properties):
-    answer, seen = check({"CommandLine": command, **properties}, before=before, mounts=mounts)
+def suspected(command, **properties):
+    answer, failures = check({"CommandLine": command, **properties})
     assert answer == ""
-    return [text for _, text in seen.values() if text]
+    return failures
 
 
 def test_a_missing_library_is_named_and_none_of_the_program_runs(top):
@@ -73,61 +74,43 @@ def certificate(top, days):
         shell=True, cwd=top, check=True, capture_output=True, text=True).stdout
 
 
-def test_an_expired_certificate_is_found_without_quoting_the_configuration(top):
-    expired, valid = certificate(top, 0), certificate(top, 20000)  # Two forms of the date.
-    (top / "main.conf").write_text("# ssl_certificate site.pem;\ninclude sites/*;\n")
-    (top / "sites").mkdir()
-    (top / "sites/shop").write_text('listen 443;\nssl_certificate "site.pem";\n')
-    command = f"sleep -c {top}/main.conf"
-    (top / "site.pem").write_text(expired + valid)
-    (text,) = wait_for(lambda: suspected(command), "the certificate has expired")
-    assert text.startswith(f"the certificate in line 2 of {top}/sites/shop expired on 20")
-    assert f"{top}/site.pem expired" in suspected(f"sleep --cert={top}/site.pem")[0]
-    assert not suspected(command, mounts=[f"{top}/sites"])
-    for harmless in valid + expired, expired * 6, expired[:90], "-----BEGIN CERTIFICATE-----":
-        (top / "site.pem").write_text(harmless)
-        assert not suspected(command)
+def survey(top, verb, **request):
+    question = {"dir": f"{top}/data/observed", "key": 1,
+                "resources": [{"id": 1, "name": "r", "group": "g", "owner": "n1", **request}]}
+    return msgpack.unpackb(subprocess.run(
+        [BUILD / "holdfast-monitor", verb], input=msgpack.packb(question), check=True,
+        stdout=subprocess.PIPE, timeout=120).stdout)
 
 
-def test_a_named_pipe_or_an_endless_include_does_not_hold_the_check_up(top):
-    os.mkfifo(top / "pipe.conf")
-    (top / "main.conf").write_text(f"include {top}/*.conf\ncert {top}/pipe.conf\n" * 1000)
-    assert check({"CommandLine": f"sleep {top}/main.conf {top}/pipe.conf"})[1]
-    assert not suspected("/bin/sleep", ["timeout", "120"], EnvironmentFiles=[f"{top}/pipe.conf"])
+def test_without_a_record_the_paths_that_the_settings_name_are_compared():
+    """This machine is first the owner, and then a standby with defects."""
+    with tempfile.TemporaryDirectory(dir="/opt") as name:
+        top = pathlib.Path(name)
+        top.chmod(0o755)
+        for directory in "data", "sites.d", "work":
+            (top / directory).mkdir()
+        os.chown(top / "work", 65534, 0)
+        os.mkfifo(top / "sites.d/pipe.conf")
+        (top / "main.conf").write_text(f"include {top}/sites.d/*.conf;\n" * 1000)
+        (top / "sites.d/shop.conf").write_text(f'ssl_certificate "{top}/site.pem";\n')
+        (top / "site.pem").write_text(certificate(top, 20000))
+        (top / "main.py").write_text("\n")
+        described = survey(top, "describe-files", unobserved="no fanotify", user="nobody",
+                           directory=f"{top}/work",
+                           command=[f"exec python3 {top}/main.py -c {top}/main.conf"])
+        assert described["gap"] == "its start on n1 was not observed: no fanotify"
 
+        def defects():
+            return " ".join(f["text"] for f in survey(top, "compare-files")["findings"]
+                            if f["kind"] == "unfit")
 
-def test_directories_that_the_service_cannot_use(top):
-    read_only = ["unshare", "--mount", "sh", "-ec", f'mount -o bind,ro {top} {top}; exec "$@"',
-                 "sh"]
-    assert not suspected("sleep 1", CurrentDirectory=str(top))
-    assert suspected("sleep 1", read_only, CurrentDirectory=str(top)) == [
-        f"the directory {top} is on a read-only file system"]
-    assert suspected("sleep 1", User="nobody", CurrentDirectory=str(top)) == [
-        f"the user nobody may not write to the directory {top}"]
-    missing = [f"the directory {top}/logs does not exist"]
-    assert suspected(f"sleep 1 >>{top}/logs/out") == missing
-    assert suspected(f"sleep --log {top}/logs/a.log", User="nobody") == missing
-    assert not suspected(f"sleep --log {top}/logs/a.log")  # The service may create it.
-    assert not suspected(f"mkdir {top}/logs && exec sleep 1 >>{top}/logs/out")
-    assert not suspected(f"sleep 1 >>{top}/logs/out", mounts=[str(top)])
-    assert suspected("sleep -f /etc/absent.conf") == ["the file /etc/absent.conf does not exist"]
-
-
-def test_a_missing_argument_counts_wherever_it_lies_unless_the_start_was_observed():
-    command = "sleep /opt/absent/main.py /var/lib/absent/state /srv/absent.db /run/absent.conf"
-    assert suspected(command) == ["the file /opt/absent/main.py does not exist"]
-    assert not check({"CommandLine": command}, observed=True)[1]
-
-
-def test_the_owner_reports_a_uid_only_if_it_has_files_on_the_shared_disk(top):
-    def uids(**more):
-        seen = check({"CommandLine": "sleep 1", "User": "nobody"}, mounts=[str(top)], **more)[1]
-        return [value for value, text in seen.values() if "UID" in text]
-
-    assert (uids(), uids(runs_here=True)) == (["65534"], [])
-    (top / "data").mkdir()
-    os.chown(top / "data", 65534, 0)
-    assert uids(runs_here=True) == ["65534"]
+        assert not defects()
+        (top / "site.pem").write_text(certificate(top, 0))
+        wait_for(lambda: f"the certificate {top}/site.pem expired" in defects(), "it has expired")
+        (top / "main.py").unlink()
+        os.chown(top / "work", 0, 0)
+        assert f"the file {top}/main.py is missing" in defects()
+        assert f"nobody may not write to the directory {top}/work" in defects()
 
 
 @pytest.mark.parametrize("command, valid", [
@@ -165,24 +148,6 @@ def test_root_runs_no_program_that_another_user_could_change(top):
         assert not suspected(command)
         assert suspected(command, User="nobody") == [NGINX_FAILS]
         os.chown(path, 0, 0)
-
-
-def test_an_earlier_command_may_create_what_its_user_can(top):
-    command = f"mkdir -p {top}/logs && exec sleep 1 >>{top}/logs/out"
-    assert suspected(command, User="nobody") == [f"the directory {top}/logs does not exist"]
-    os.chown(top, 65534, 0)
-    assert not suspected(command, User="nobody")
-
-
-def test_a_group_on_the_same_node_may_mount_the_directory(top):
-    properties = {"CommandLine": f"sleep --data {top}", "User": "nobody"}
-    assert [text for _, text in check(properties)[1].values() if text]
-    assert not [text for _, text in check(properties, follows_group=True)[1].values() if text]
-
-
-def test_an_older_daemon_gets_no_observations(top):
-    properties = {"CommandLine": "sleep 1", "CurrentDirectory": str(top)}
-    assert check(properties, observe=False) == ("", {})
 
 
 def test_a_failed_validation_counts_unless_the_floating_ip_may_be_the_cause(top):

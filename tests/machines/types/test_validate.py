@@ -114,28 +114,23 @@ def test_a_missing_file(site: list[Host], path: str, resource: str, words: str) 
     assert seen == {("cannot-start", "n2", resource)} and not found(n1)
 
 
-def test_files_that_differ_are_named_without_their_hashes(site: list[Host]) -> None:
+def test_files_that_differ_are_named_without_their_contents(site: list[Host]) -> None:
     n1, n2, n3 = site
     n1.holdfast("resource", "set", "unit", "SameFiles=/etc/app.secret,/etc/hosts.same")
     try:
         for host in (n1, n2):
             host.write("/etc/hosts.same", "")
-        n1.write("/etc/app.secret", f"{PASSWORD}\n", 0o600)  # The owner, which is outvoted.
-        differs = "on node n1, /etc/app.secret of resource unit differs from the file on n2"
-        assert found(n2, "/etc/hosts.same of resource unit is missing") >= {
-            ("files-differ", "n1", "n1"), ("files-differ", "n3", "n3")}
+        n2.write("/etc/app.secret", f"{PASSWORD}\n", 0o600)
+        differs = "on node n2, /etc/app.secret of resource unit differs from the file on n1"
+        assert found(n2, "/etc/hosts.same of resource unit is missing") == {
+            ("files-differ", "n2", "n2"), ("files-differ", "n3", "n3")}
         wait_for(lambda: differs in n3.machine.try_run("holdfast", "cluster", "status").stdout,
                  "the status to name the file")
-        digest = n1.sh("printf '/etc/app.secret\\0' | $(readlink /proc/$(cat "
-                       f"{DATA}/monitor.pid)/exe) hash-files")
-        assert len(digest) == 16
-        for words in ("cluster status", "cluster validate", "resource show unit"):
-            assert digest not in n2.machine.try_run("holdfast", "--json", *words.split()).stdout
-        n1.write("/etc/app.secret", PASSWORD, 0o600)
+        n2.write("/etc/app.secret", PASSWORD, 0o600)
         n3.write("/etc/hosts.same", "")
         assert not found(n2)
     finally:
-        n1.write("/etc/app.secret", PASSWORD, 0o600)
+        n2.write("/etc/app.secret", PASSWORD, 0o600)
         n1.holdfast("resource", "set", "unit", "SameFiles=")
 
 

@@ -451,7 +451,7 @@ static void open_as(struct daemon *d, uint32_t id)
     d->executor = executor_new(&d->loop, NULL, NULL, id);
     executor_set_lost(d->executor, kept[here()->id].lost);
     d->type_report = type_report_open(&d->loop, NULL, NULL, id);
-    d->move_checker = move_checker_open(&checks, NULL);
+    d->move_checker = move_checker_open(&checks);
     d->start_check = start_check_open(&checks, NULL, d->executor);
     d->interface_report =
         interface_report_open(&d->loop, NULL, NULL, id, config_self(d->config)->address);

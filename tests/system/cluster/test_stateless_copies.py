@@ -1,4 +1,4 @@
-"""Copies that run on without a lease, and files that must be equal on all nodes."""
+"""Copies that run on without a lease."""
 
 import contextlib
 import os
@@ -6,7 +6,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from harness import BIN, ROOMY_LEASE_MS, Cluster, wait_for, wait_for_log
+from harness import ROOMY_LEASE_MS, Cluster, wait_for, wait_for_log
 
 
 class Sleepers:
@@ -180,32 +180,3 @@ def test_the_resources_of_a_set_continue_and_restart_together(tmp_path: Path) ->
         wait_for(lambda: all(is_online(name) for name in sets))
         expected = {"whole": 1, "whole2": 1, "pruned": 1, "renewed": 2, "renewed2": 2}
         assert {name: sleepers.starts(f"{name}-n3") for name in expected} == expected
-
-
-@pytest.mark.long
-def test_a_file_whose_reading_hangs_is_named(tmp_path: Path) -> None:
-    """A script stands in for storage that hangs after the first file."""
-    monitor = tmp_path / "holdfast-monitor"
-    monitor.write_text(f"""#!/bin/sh
-test "$1" = hash-files || exec {BIN}/holdfast-monitor "$@"
-{BIN}/holdfast-monitor hash-files | head -c 16
-exec sleep 1000
-""")
-    monitor.chmod(0o755)
-    for name in "abc":
-        (tmp_path / name).write_text(name)
-    with Cluster(2, lease_ms=ROOMY_LEASE_MS) as c:
-        config = c.dir / "n2" / "holdfast.conf"
-        c.cli("n1", "group", "create", "web")
-        c.cli("n1", "resource", "create", "web/app", "--type", "dummy",
-              f"SameFiles={tmp_path}/a,{tmp_path}/b,{tmp_path}/c")
-        c.script("stop", "n2")
-        config.write_text(config.read_text().replace("[node]", f"[node]\nmonitor = {monitor}", 1))
-        c.script("start", "n2")
-
-        def status() -> str:
-            return " ".join(c.cli("n1", "cluster", "status", check=False).stdout.split())
-
-        wait_for(lambda: f"n2, {tmp_path}/b of resource app is not a readable file" in status(), 60,
-                 status)
-        assert f"{tmp_path}/a " not in status() and f"{tmp_path}/c " not in status()

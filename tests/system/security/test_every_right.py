@@ -49,7 +49,8 @@ LOWEST = {
         peer.barrier peer.ended peer.trouble peer.log peer.agent peer.predict_guard peer.disk_step
         peer.take_over peer.discover peer.visit peer.usage
         peer.type peer.watchdog peer.witness peer.rekey peer.output peer.report peer.control
-        peer.unmanaged peer.compare peer.clock peer.validate peer.fence_turn peer.connections
+        peer.unmanaged peer.firewall peer.config_test
+        peer.clock peer.validate peer.fence_turn peer.connections
         peer.move_check peer.running_xml peer.specification peer.readiness
         peer.seen peer.unlisted peer.datagram peer.datagram_key peer.reached peer.renew peer.renewed
         peer.digest peer.exposed peer.lacks peer.listed peer.majority_ends peer.guest guest.local

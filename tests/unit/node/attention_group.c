@@ -7,21 +7,23 @@
 #include "base/error.h"
 #include "groupmgr/state/placement/group_dependencies.h"
 #include "net/msgpack.h"
-#include "node/checks/check_results.h"
-#include "node/checks/files/file_findings.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/crash_loops.h"
 #include "tests/unit/node/attention_stage.h"
+#include "tests/unit/node/told_results.h"
 
 static struct care t;
+static struct check_record *checks; /* Those of node b. */
 
 static void setup(void)
 {
     care_setup(&t);
+    t.facts.checks = checks = check_record_new(B);
 }
 
 static void teardown(void)
 {
+    check_record_free(checks);
     care_teardown(&t);
 }
 
@@ -206,97 +208,85 @@ Test(attention_group, a_node_that_has_refused_a_start_is_no_standby)
     cr_expect_null(care_find(&t, "standby-unfit:1"));
 }
 
+static void add_defect(const char *resource, struct check_result defect)
+{
+    add_result(checks, cluster_resource_by_name(t.cluster, resource)->id, defect);
+    check_record_publish(checks);
+}
+
 Test(attention_group, each_reason_of_an_unfit_standby_is_named)
 {
-    static const char *const reasons[] = {"the user shop does not exist",
-                                          LACK_UNLIKE_OWNER "a, a firewall blocks TCP port 80",
-                                          LACK_PULLS "the image is not on this node"};
-    struct check_results lacks = {0};
+    static const struct check_result defects[] = {
+        {.check = CHECK_PREREQUISITES,
+         .kind = RESULT_CANNOT_START,
+         .text = "the user shop does not exist"},
+        {.check = CHECK_FIREWALL,
+         .kind = RESULT_UNFIT,
+         .text = "unlike on a, a firewall blocks TCP port 80"},
+        {.check = CHECK_CONFIGURATION,
+         .kind = RESULT_NO_IMAGE,
+         .text = "the image is not on this node"}};
 
     for (unsigned i = 0; i < 3; i++) {
         care_group(&t, numbered(i), NULL, 0);
-        check_results_add(&lacks, B, cluster_resource_by_name(t.cluster, numbered(i))->id,
-                          reasons[i]);
+        add_defect(numbered(i), defects[i]);
     }
-    check_results_sort(&lacks);
-    t.facts.lacks = &lacks;
     care_expect(&t, "standby-unfit:2",
                 "node b is not ready to take over resource g0 of group g0 (nor g1): the user shop "
                 "does not exist; for g1, unlike on a, a firewall blocks TCP port 80");
     cr_expect_eq(care_expect(&t, "image-missing:2", "g2")->severity, SEVERITY_NOTICE);
-    check_results_release(&lacks);
 }
 
-static void add_file_finding(struct file_findings *l, uint32_t node, const char *resource,
-                             enum file_finding_kind kind, unsigned rank, const char *path)
+static void add_file_finding(const char *resource, enum result_kind kind, unsigned rank,
+                             const char *path)
 {
     char text[100];
 
     snprintf(text, sizeof text, "the file %s is wrong", path);
-    file_findings_add(
-        l, &(struct file_finding){.node = node,
-                                  .resource = cluster_resource_by_name(t.cluster, resource)->id,
-                                  .kind = kind,
-                                  .rank = rank,
-                                  .path = (char *)path,
-                                  .text = text});
-    t.facts.files = l;
+    add_defect(resource,
+               (struct check_result){
+                   .check = CHECK_FILES, .kind = kind, .rank = rank, .path = path, .text = text});
 }
 
 Test(attention_group, each_resource_keeps_a_defect_in_a_list_that_is_too_long)
 {
-    enum { GROUPS = 30 };
-    struct file_findings files = {0};
+    enum { GROUPS = 30, EACH = 8 };
 
     for (unsigned i = 0; i < GROUPS; i++) {
         care_group(&t, numbered(i), NULL, 0);
-        for (unsigned rank = 0; rank < FILE_FINDINGS_PER_RESOURCE_MAX; rank++)
-            add_file_finding(&files, B, numbered(i), FILE_FINDING_UNFIT, rank, "/etc/x");
+        for (unsigned rank = 0; rank < EACH; rank++)
+            add_file_finding(numbered(i), RESULT_UNFIT, rank, "/etc/x");
     }
-    file_findings_limit(&files);
-    cr_expect_eq(files.count, FILE_FINDINGS_PER_NODE_MAX);
     const struct attention_defects *all = &care_expect(&t, "standby-unfit:2", "24 more")->defects;
 
     cr_expect_eq(all->count, ATTENTION_DEFECTS_MAX);
-    cr_expect_eq(all->count + all->omitted, GROUPS * FILE_FINDINGS_PER_RESOURCE_MAX);
+    cr_expect_eq(all->count + all->omitted, GROUPS * EACH);
     for (unsigned i = 0; i < GROUPS; i++)
         cr_expect_str_eq(all->items[i].resource->name, numbered(i));
-    file_findings_release(&files);
 }
 
 Test(attention_group, a_file_that_another_check_has_named_is_not_named_again)
 {
-    struct file_findings files = {0};
-    struct check_results lacks = {0};
-
     care_group(&t, "db", NULL, 0);
-    check_results_add(&lacks, B, cluster_resource_by_name(t.cluster, "db")->id,
-                      "the program /opt/db2 does not exist");
-    t.facts.lacks = &lacks;
-    add_file_finding(&files, B, "db", FILE_FINDING_UNFIT, 0, "/opt/db2");
-    add_file_finding(&files, B, "db", FILE_FINDING_UNFIT, 1, "/opt/db");
+    add_defect("db", (struct check_result){.check = CHECK_PREREQUISITES,
+                                           .kind = RESULT_CANNOT_START,
+                                           .text = "the program /opt/db2 does not exist"});
+    add_file_finding("db", RESULT_UNFIT, 0, "/opt/db2");
+    add_file_finding("db", RESULT_UNFIT, 1, "/opt/db");
     const struct attention_defects *all = &care_expect(&t, "standby-unfit:2", "/opt/db2")->defects;
 
     cr_assert_eq(all->count, 2);
     cr_expect_str_eq(all->items[1].accept, "holdfast resource set db MayBeMissing+=/opt/db");
-    file_findings_release(&files);
-    check_results_release(&lacks);
 }
 
 Test(attention_group, notices_about_files_have_the_command_that_accepts_them)
 {
-    struct file_findings files = {0};
-
     care_group(&t, "db", NULL, 0);
-    add_file_finding(&files, B, "db", FILE_FINDING_DIFFERS, 0, "/etc/a b");
-    add_file_finding(&files, B, "db", FILE_FINDING_DIFFERS, 1, "/etc/$(c)");
+    add_file_finding("db", RESULT_DIFFERS, 0, "/etc/a b");
+    add_file_finding("db", RESULT_DIFFERS, 1, "/etc/$(c)");
     cr_expect_not_null(
         strstr(care_expect(&t, "standby-differs:2", "/etc/$(c)")->advice,
                "`holdfast resource set db MayDiffer+='/etc/a b' MayDiffer+='/etc/$(c)'`"));
-    file_findings_drop_node(&files, B);
-    add_file_finding(&files, B, "db", FILE_FINDING_STAYS_BEHIND, 0, "/var/lib/db");
-    care_expect_keys(&t, ""); /* The resource no longer runs on the node that has found that. */
-    file_findings_release(&files);
 }
 
 Test(attention_group, a_group_with_one_possible_owner_has_no_standby_unless_that_is_meant)

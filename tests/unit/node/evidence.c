@@ -3,33 +3,38 @@
 
 #include <criterion/criterion.h>
 
-#include "net/message.h"
 #include "node/quorum/fencing/device_health.h"
 #include "tests/unit/node/attention_stage.h"
+#include "tests/unit/node/told_results.h"
 
 enum { NOW_MS = 1000000, INTERVAL_MS = 300000 };
 
 static struct care t;
-static struct evidence all;
+static struct check_record *all, *own[C + 1];
 
-static struct node_evidence *of(uint32_t node)
+static void tell(uint32_t node, enum check_id check, uint32_t about, enum result_kind kind)
 {
-    return &all.nodes[node - A];
+    add_result(own[node], 0,
+               (struct check_result){.check = check, .resource = about, .kind = kind, .text = "x"});
+    tell_results(own[node], node, all);
 }
 
 static void setup(void)
 {
     care_setup(&t);
-    for (uint32_t id = A; id <= C; id++)
-        *of(id) =
-            (struct node_evidence){.node = id, .checked_ms = {NOW_MS, NOW_MS, NOW_MS, NOW_MS}};
-    t.facts.evidence = &all;
+    t.facts.checks = all = check_record_new(0);
+    for (uint32_t id = A; id <= C; id++) {
+        own[id] = check_record_new(id);
+        for (enum check_id check = 0; check <= CHECK_RESOURCES; check++)
+            tell(id, check, 0, RESULT_PASSED);
+    }
 }
 
 static void teardown(void)
 {
     for (uint32_t id = A; id <= C; id++)
-        evidence_release(of(id));
+        check_record_free(own[id]);
+    check_record_free(all);
     care_teardown(&t);
 }
 
@@ -37,12 +42,13 @@ TestSuite(evidence, .init = setup, .fini = teardown);
 
 static enum fencing_outlook fencing_of(uint32_t node)
 {
-    return evidence_on_fencing(&all, t.cluster, node, &(struct fault_report){0});
+    return evidence_on_fencing(all, t.cluster, node, &(const struct check_result *){});
 }
 
 Test(evidence, a_node_can_be_fenced_while_any_other_can_do_it)
 {
-    evidence_add_fault(of(A), EVIDENCE_FENCING, C, false, "no route");
+    tell(A, CHECK_FENCING, C, RESULT_FAULT);
+    tell(B, CHECK_FENCING, C, RESULT_PASSED);
     cr_expect_eq(fencing_of(C), FENCING_OUTLOOK_SOME_NODES);
     cr_expect_eq(fencing_of(B), FENCING_OUTLOOK_WORKS);
     care_node_lost(&t, B);
@@ -51,55 +57,39 @@ Test(evidence, a_node_can_be_fenced_while_any_other_can_do_it)
 
 Test(evidence, a_node_that_has_not_asked_the_devices_vouches_for_nothing)
 {
-    evidence_add_fault(of(B), EVIDENCE_FENCING, C, false, "");
+    tell(B, CHECK_FENCING, C, RESULT_PENDING);
     cr_expect_eq(fencing_of(C), FENCING_OUTLOOK_WORKS);
-    evidence_add_fault(of(A), EVIDENCE_FENCING, C, false, "wrong password");
+    tell(A, CHECK_FENCING, C, RESULT_FAULT);
     cr_expect_eq(fencing_of(C), FENCING_OUTLOOK_FAILS);
 }
 
 Test(evidence, a_second_level_is_a_fallback)
 {
-    evidence_add_fault(of(A), EVIDENCE_FENCING, C, false, "wrong password");
-    evidence_add_fault(of(B), EVIDENCE_FENCING, C, true, "wrong password");
+    tell(A, CHECK_FENCING, C, RESULT_FAULT);
+    tell(B, CHECK_FENCING, C, RESULT_HAS_FALLBACK);
     cr_expect_eq(fencing_of(C), FENCING_OUTLOOK_FALLBACK);
 }
 
 Test(evidence, blocked_connections_matter_for_the_loss_of_a_third_node)
 {
-    evidence_add_fault(of(A), EVIDENCE_CONNECTIONS, B, false, "timed out");
-    cr_expect_null(evidence_against_election(&all, t.cluster, A).fault);
-    cr_expect_null(evidence_against_election(&all, t.cluster, B).fault);
-    cr_expect_not_null(evidence_against_election(&all, t.cluster, C).fault);
+    tell(A, CHECK_CONNECTIONS, B, RESULT_FAULT);
+    cr_expect_null(evidence_against_election(all, t.cluster, A));
+    cr_expect_null(evidence_against_election(all, t.cluster, B));
+    cr_expect_not_null(evidence_against_election(all, t.cluster, C));
     care_expect_keys(&t, "connections-blocked:2");
 }
 
 Test(evidence, a_missing_check_is_named_unless_its_node_is_down)
 {
-    enum evidence_topic topic;
+    enum check_id check;
 
-    cr_expect_null(evidence_find_gap(&all, t.cluster, &topic));
-    of(B)->checked_ms[EVIDENCE_FENCING] = 0;
-    cr_expect_eq(evidence_find_gap(&all, t.cluster, &topic), care_node(&t, B));
-    cr_expect_eq(topic, EVIDENCE_FENCING);
+    cr_expect_null(evidence_find_gap(all, t.cluster, &check));
+    check_record_put(own[B], CHECK_FENCING, 0, nullptr, false);
+    tell_results(own[B], B, all);
+    cr_expect_eq(evidence_find_gap(all, t.cluster, &check), care_node(&t, B));
+    cr_expect_eq(check, CHECK_FENCING);
     care_node_lost(&t, B);
-    cr_expect_null(evidence_find_gap(&all, t.cluster, &topic));
-}
-
-Test(evidence, ages_and_faults_reach_a_node_with_another_clock)
-{
-    struct arena a = {0};
-    struct message m;
-
-    of(A)->checked_ms[EVIDENCE_MACHINE] = 0;
-    evidence_add_fault(of(A), EVIDENCE_FENCING, C, true, "no route");
-    evidence_write(of(A), NOW_MS + 2000, message_begin_map(&m));
-    evidence_read(of(B), A, message_to_value(&m, &a), 50000);
-    arena_release(&a);
-    cr_expect_eq(of(B)->checked_ms[EVIDENCE_CONNECTIONS], 48000);
-    cr_expect_eq(of(B)->checked_ms[EVIDENCE_MACHINE], 0);
-    cr_assert_eq(of(B)->fault_count, 1);
-    cr_expect(of(B)->faults[0].has_fallback);
-    cr_expect_str_eq(of(B)->faults[0].text, "no route");
+    cr_expect_null(evidence_find_gap(all, t.cluster, &check));
 }
 
 Test(evidence, a_failing_device_is_asked_again_once_and_then_gently)

@@ -8,25 +8,26 @@
 
 TestSuite(survey_queue, .timeout = 90);
 
-static bool write_job(struct survey_job *job, struct sink *s, void *data)
+static unsigned failures;
+
+static bool write_job(struct survey_job *job, struct sink *s)
 {
-    (void)data;
-    sink_uint(s, job->id);
+    sink_uint(s, job->job->resource);
     return true;
 }
 
-static void count_failure(struct survey_job *job, const struct value *result, void *data)
+static void count_failure(struct survey_job *job, const struct value *result)
 {
     (void)job;
-    *(unsigned *)data += result == NULL;
+    failures += result == NULL;
 }
 
 /* The loop does not run, so the queue never learns that its process has exited. */
 Test(survey_queue, all_jobs_fail_behind_a_process_that_cannot_be_killed)
 {
-    static const struct survey_plan plan = {"compare-files", write_job, count_failure};
-    struct survey_job running = {0}, waiting = {0};
-    unsigned failures = 0;
+    static const struct survey_plan plan = {CHECK_FILES, "compare-files", write_job, count_failure};
+    static struct check_job first = {.resource = 1}, second = {.resource = 2};
+    struct survey_job running = {.job = &first}, waiting = {.job = &second};
     struct world w;
 
     signal(SIGPIPE, SIG_IGN);
@@ -36,11 +37,11 @@ Test(survey_queue, all_jobs_fail_behind_a_process_that_cannot_be_killed)
     const struct standby_config config = {.loop = &w.loop, .file = &file, .replica = w.replica};
 
     file.monitor = (char[]){"/bin/true"};
-    struct survey_queue *q = survey_queue_new(&config, &plan, &failures);
+    struct survey_queue *q = survey_queue_new(&config, &plan);
 
-    survey_queue_add(q, &running, 1, true);
+    survey_queue_add(q, &running, true);
     survey_queue_run(q);
-    survey_queue_add(q, &waiting, 2, false);
+    survey_queue_add(q, &waiting, false);
     survey_queue_run(q);
     cr_expect_eq(failures, 0);
     w.loop.time += 60000;
