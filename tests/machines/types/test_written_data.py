@@ -29,6 +29,13 @@ while True:
         if line := client.makefile().readline():
             client.send(b"%d" % subprocess.call(line, shell=True))
 """
+SCRIPT = """#!/bin/sh
+case $1 in
+online) {command} >/dev/null 2>&1 & echo $! >{top}/pid ;;
+offline) kill $(cat {top}/pid); rm {top}/pid ;;
+is-alive) {check}; test -e {top}/pid ;;
+esac
+"""
 PORTS = itertools.count(9000)
 each_disk = pytest.mark.parametrize("disk", ["/srv", "/mnt/disk"])
 
@@ -63,11 +70,14 @@ class Service(Resource):
         command = f"/usr/bin/python3 /opt/server.py {self.port} {top}"
         node.write(f"/etc/systemd/system/{name}.service",
                    f"[Service]\nPrivateTmp=yes\nExecStart={command}\n")
-        definition = (["process", f"CommandLine=exec {command}"] if kind == "process"
-                      else [f"systemd:{name}"])
-        super().__init__(node, name, top, [
-            *definition, f"ReadyTcp={self.port}", "IsAlivePollInterval=500",
-            f"CheckCommand=date >{top}/checked/time"])
+        check = f"date >{top}/checked/time"
+        node.write(f"/opt/{name}", SCRIPT.format(command=command, check=check, top=top), 0o755)
+        definition = {
+            "process": ["process", f"CommandLine=exec {command}", f"CheckCommand={check}"],
+            "unit": [f"systemd:{name}", f"CheckCommand={check}"],
+            "script": ["script", f"ScriptFilepath=/opt/{name}"]}[kind]
+        super().__init__(node, name, top,
+                         [*definition, f"ReadyTcp={self.port}", "IsAlivePollInterval=500"])
 
     def run(self, command):
         self.node.write("/run/request", command + "\n")
@@ -91,7 +101,7 @@ def node():
 
 
 @each_disk
-@pytest.mark.parametrize("kind", ["process", "unit"])
+@pytest.mark.parametrize("kind", ["process", "unit", "script"])
 def test_only_the_data_of_the_services_own_processes_counts(node, disk, kind):
     app = Service(node, disk, kind)
     app.run("mkdir logs cache tagged spool run foreign tmp-shop kafka wal mail mail/tmp mail/new "
