@@ -11,13 +11,17 @@ enum { PORT_SMTP = 25, PORT_DNS = 53 };
 
 /* ------------------------------------------------------------------- systemd */
 
+/* Return whether the properties `keys` of `a` list `b`, or a unit that `b` is part of. Unrelated
+ * services depend on the same mounts and targets, so a target counts only for its parts. */
 static bool lists_unit(const struct subject *a, const char *keys, const struct subject *b)
 {
     struct text_set listed = unit_words(a->shown, keys, a->a);
     struct text_set names = unit_words(b->shown, "Names PartOf", a->a);
+    const char *kinds = strcmp(keys, "PartOf") == 0 ? "service target" : "service";
 
     for (unsigned i = 0; i < names.count; i++)
-        if (text_set_has(&listed, names.items[i]))
+        if (text_set_has(&listed, names.items[i]) &&
+            name_is_in_list(path_suffix(names.items[i]), kinds))
             return true;
     return false;
 }

@@ -210,7 +210,8 @@ kept = socket.create_connection(("127.0.0.1", 8000 + 70))"""))
              "Environment=CONFIG=/etc/front.conf")
     run_unit([n1], "indexer", 8073, web(), "ReadWritePaths=/var/lib/store")
     run_unit([n1], "sidecar", 8074, web(), "[Unit]\nPartOf=front.service")
-    run_unit([n1], "stranger", 8075, web(), "StateDirectory=stranger")
+    run_unit([n1], "stranger", 8075, web(),
+             "StateDirectory=stranger\n[Unit]\nPartOf=sysinit.target")
     run_unit([n1], "syslog-relay", 8077, web(), "ReadWritePaths=/var/lib/store")
 
     proposed = init(n1, f"front {NO_ANSWERS}")
@@ -230,10 +231,22 @@ kept = socket.create_connection(("127.0.0.1", 8000 + 70))"""))
     n1.sh("systemctl stop front back store indexer stranger syslog-relay")
 
 
+def test_a_target_stands_for_its_services(hosts: list[Host]) -> None:
+    n1 = hosts[0]
+    n1.write("/etc/systemd/system/suite.target",
+             "[Unit]\nWants=left.service right.service\n[Install]\nWantedBy=multi-user.target\n")
+    for port, name in enumerate(["left", "right"], 8078):
+        run_unit([n1], name, port, web())
+    n1.sh("systemctl enable --now suite.target")
+    proposed = init(n1, f"suite.target --group suite {NO_ANSWERS}")
+    assert {word for word in proposed.script("disable").split() if "." in word} == {
+        "suite.target", "left.service", "right.service"}
+
+
 def test_a_write_for_a_request_is_seen(hosts: list[Host]) -> None:
     n1 = hosts[0]
     n1.sh("mkdir -p /opt/unnamed")
-    run_unit([n1], "scribe", 8080, web().replace("def do_GET", """def do_PUT(self):
+    run_unit([n1], "scribe", 8085, web().replace("def do_GET", """def do_PUT(self):
         with open(self.path, "w") as file:
             file.write("42")
         self.send_error(409)
@@ -245,7 +258,7 @@ def test_a_write_for_a_request_is_seen(hosts: list[Host]) -> None:
         while b"press Enter" not in said:
             said += os.read(user, 1 << 16)
         try:
-            n1.sh("curl -s --noproxy '*' -X PUT http://localhost:8080/opt/unnamed/note")
+            n1.sh("curl -s --noproxy '*' -X PUT http://localhost:8085/opt/unnamed/note")
         finally:
             os.write(user, b"\n")
         assert running.wait(300) == 0
