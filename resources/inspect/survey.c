@@ -220,7 +220,10 @@ static void compare_same_file(struct survey *s, const struct described_path *the
     s->findings.topic = "same";
     if (fault != nullptr)
         findings_note(&s->findings, FINDING_DIFFERS, there->path, "%s of resource %s %s",
-                      there->path, value_text(s->request, "name"), fault);
+                      there->path, value_text(s->request, "name"), fault)
+            ->remedy = there->facts.kind == PATH_FILE
+                           ? verdicts_format_copying(owner, there->path, s->in.a)
+                           : "";
 }
 
 static void describe_resource(struct survey *s)
@@ -307,9 +310,11 @@ static void blame_providers(struct survey *s)
         if (group == nullptr)
             continue;
         f->path = "";
-        f->remedy =
-            arena_printf(s->in.a, "group %s provides it, so run `holdfast resource move %s`", group,
-                         shell_operand_with(value_text(s->request, "name"), "--to", group).text);
+        f->remedy = arena_printf(
+            s->in.a,
+            "group %s provides it, so run `holdfast resource move %s`; delete a group that this "
+            "empties",
+            group, shell_operand_with(value_text(s->request, "name"), "--to", group).text);
     }
 }
 

@@ -53,12 +53,17 @@ static bool is_accepted(const struct comparison *c, enum finding_kind kind, cons
     arena_printf((c)->out->a, "on the standby, run `" format "`" __VA_OPT__(, ) __VA_ARGS__)
 
 /* tar keeps links, modes and the names of owners. The path passes through two shells. */
+const char *verdicts_format_copying(const char *owner, const char *path, struct arena *a)
+{
+    return arena_printf(a, "on the standby, run `ssh %s tar cP %s | tar xP`",
+                        shell_word(owner).text, shell_path(shell_path(path).text).text);
+}
+
 static const char *copy_from_owner(const struct comparison *c, const char *path)
 {
-    if (place_is_packaged(path))
-        return arena_printf(c->out->a, "install the same packages as on %s", c->owner);
-    return RUN(c, "ssh %s tar cP %s | tar xP", shell_word(c->owner).text,
-               shell_path(shell_path(path).text).text);
+    return place_is_packaged(path)
+               ? arena_printf(c->out->a, "install the same packages as on %s", c->owner)
+               : verdicts_format_copying(c->owner, path, c->out->a);
 }
 
 static const char *copy_permissions(const struct comparison *c, const struct pair *p)

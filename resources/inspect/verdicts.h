@@ -18,5 +18,7 @@ struct acceptance {
  * the same order. `owner` is the name of that node. */
 void verdicts_find(const struct description *owners, const struct description *own,
                    const char *owner, const struct acceptance *accepted, struct findings *out);
+/* Get the remedy that copies `path` from the node `owner`, in the arena. */
+const char *verdicts_format_copying(const char *owner, const char *path, struct arena *a);
 
 #endif

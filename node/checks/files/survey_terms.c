@@ -5,6 +5,7 @@
 #include "base/digest.h"
 #include "base/text.h"
 #include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/standby_check.h"
@@ -120,6 +121,11 @@ void survey_write_terms(const struct cluster *c, const struct resource *r, uint3
     write_texts_of_resources(&together, "floating_addresses", resource_floating_address, s);
     sink_kv_array_begin(s, "may_differ");
     write_paths(&definition->may_differ, s);
+    /* Data that stays behind has a warning of its own, and no copy would cure it. */
+    for (const struct data_place *p = nullptr;
+         is_comparison && (p = resource_next_data_place(r, p)) != nullptr;)
+        if (p->kind == DATA_ON_OWN_DISK)
+            sink_str(s, p->path);
     if (is_comparison)
         write_paths(&definition->same_files, s);
     sink_end(s);

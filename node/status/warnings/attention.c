@@ -169,7 +169,6 @@ void attention_collect_warnings(const struct attention_facts *facts, struct atte
     attention_check_unmanaged_services(&f);
     attention_check_boot_stops(&f);
     attention_check_failover_targets(&f);
-    attention_check_files(&f);
     attention_check_guests(&f);
     for (unsigned i = 0; i < ret->count; i++)
         if (ret->items[i].advice == NULL)

@@ -175,12 +175,13 @@ static void write_defects(const struct attention_defects *l, struct sink *s)
     for (unsigned i = 0; i < l->count; i++) {
         const struct attention_defect *d = &l->items[i];
 
-        sink_map(s, 7);
+        sink_map(s, 8);
         sink_kv_str(s, "group", d->resource->group->name);
         sink_kv_str(s, "resource", d->resource->name);
         sink_kv_str(s, "node", d->node);
         sink_kv_str(s, "path", d->path);
         sink_kv_str(s, "text", d->text);
+        sink_kv_str(s, "remedy", d->remedy);
         sink_kv_str(s, "accept", d->accept);
         sink_kv_bool(s, "in_text", d->is_in_text);
     }

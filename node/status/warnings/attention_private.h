@@ -52,7 +52,6 @@ void attention_check_networks(const struct finder *f);
 void attention_check_groups(const struct finder *f);
 void attention_check_failover_targets(const struct finder *f);
 void attention_check_guest_memory(const struct finder *f, const struct node *n);
-void attention_check_files(const struct finder *f);
 void attention_check_evidence(const struct finder *f);
 void attention_check_boot_stops(const struct finder *f);
 void attention_check_guests(const struct finder *f);

@@ -1,7 +1,7 @@
 /* Warns of nodes that could not take over a group: a standby check has found a prerequisite missing
- * (node/checks/standby.h), or a start was refused. There is one warning for each node. Also
- * warns of groups that no other node may run, and of nodes whose clock or release has drifted
- * from the others. */
+ * (node/checks/standby.h), a file differs, or a start was refused. A node has one warning of each
+ * kind. Also warns of groups that no other node may run, and of nodes whose clock or release has
+ * drifted from the others. */
 #include <string.h>
 
 #include "base/format/duration.h"
@@ -50,104 +50,164 @@ static bool is_named_elsewhere(const struct finder *f, const struct node *n,
 {
     const struct check_result *first = check_results_find(all, n->id, defect->resource);
 
-    return is_about_files(defect) && !is_about_files(first) && defect_is_shown(f, n, first) &&
+    return result_spoils_takeover(defect->kind) && is_about_files(defect) &&
+           !is_about_files(first) && defect_is_shown(f, n, first) &&
            check_result_is_named_in(defect, first->text);
 }
 
-/* List what keeps `n` from taking over, beginning with the first defect of each resource. A start
- * may pull a missing image, so that is a notice of its own. Returns whether the starts may work
- * nevertheless. */
-static bool list_defects(const struct finder *f, const struct node *n,
-                         const struct check_results *all, enum attention_kind kind,
-                         struct attention_defects *defects)
+struct attention_defect *attention_add_finding(const struct finder *f, struct attention_defects *l,
+                                               const struct resource *r, const struct node *n,
+                                               const struct check_result *found)
 {
-    bool may_start = false;
+    if (l->items == NULL) /* The last entry takes the defects that are only counted. */
+        l->items = arena_alloc(f->a, (ATTENTION_DEFECTS_MAX + 1) * sizeof *l->items);
+    struct attention_defect *d = &l->items[l->count];
+
+    if (l->count < ATTENTION_DEFECTS_MAX)
+        l->count++;
+    else
+        l->omitted++;
+    *d = (struct attention_defect){
+        .resource = r, .node = n->name, .text = arena_strdup(f->a, found->text)};
+    if (found->remedy[0] != '\0')
+        d->remedy = arena_strdup(f->a, found->remedy);
+    l->omitted += found->omitted;
+    if (found->path[0] == '\0')
+        return d;
+    d->path = arena_strdup(f->a, found->path);
+    d->setting_word = check_result_acceptance(found, f->a);
+    d->accept = arena_printf(f->a, "holdfast resource set %s %s",
+                             shell_operand(resource_definition(r)->name).text, d->setting_word);
+    return d;
+}
+
+static enum attention_kind kind_of_defect(enum result_kind kind)
+{
+    if (result_spoils_takeover(kind))
+        return ATTENTION_STANDBY_UNFIT;
+    if (kind == RESULT_NO_IMAGE) /* A start may pull the image, so that is only a notice. */
+        return ATTENTION_IMAGE_MISSING;
+    return kind == RESULT_DIFFERS ? ATTENTION_STANDBY_DIFFERS : ATTENTION_FILES_DIFFER;
+}
+
+/* Give the remedy of `same` to the listed defect that names the same file. */
+static void lend_remedy(const struct finder *f, struct attention_defects *l,
+                        const struct check_result *same)
+{
+    struct attention_defect *d = l->count > 0 ? &l->items[l->count - 1] : nullptr;
+
+    if (d != nullptr && d->resource->id == same->resource && d->remedy == nullptr &&
+        same->remedy[0] != '\0')
+        d->remedy = arena_strdup(f->a, same->remedy);
+}
+
+/* List the defects of `n` for a warning of that kind, beginning with the first defect of each
+ * resource. Returns the one that heads the list; NULL if there is none. */
+static const struct check_result *list_defects(const struct finder *f, const struct node *n,
+                                               const struct check_results *all,
+                                               enum attention_kind kind,
+                                               struct attention_defects *defects)
+{
+    const struct check_result *head = nullptr;
 
     for (unsigned round = 0; round < 2; round++) {
         uint64_t previous = 0;
 
         RESULTS_EACH (defect, all) {
-            bool belongs = kind == ATTENTION_IMAGE_MISSING ? defect->kind == RESULT_NO_IMAGE
-                                                           : result_spoils_takeover(defect->kind);
-
-            if (defect->node != n->id || !belongs || !defect_is_shown(f, n, defect) ||
-                is_named_elsewhere(f, n, all, defect))
+            if (defect->node != n->id || kind_of_defect(defect->kind) != kind ||
+                !defect_is_shown(f, n, defect))
                 continue;
-            bool is_first = defect->resource != previous;
-
+            if (is_named_elsewhere(f, n, all, defect)) {
+                lend_remedy(f, defects, defect);
+                continue;
+            }
+            if ((defect->resource != previous) == (round == 0))
+                attention_add_finding(
+                    f, defects, cluster_resource(f->facts->cluster, defect->resource), n, defect);
             previous = defect->resource;
-            may_start |= is_first && defect->kind != RESULT_CANNOT_START;
-            if (is_first == (round == 0))
-                attention_add_finding(f, defects, cluster_resource(f->facts->cluster, previous), n,
-                                      defect);
+            head = head != nullptr ? head : defect;
         }
     }
-    return may_start;
+    return head;
 }
 
-static bool is_first_of_its_resource(const struct attention_defects *l, unsigned position)
+static const char *format_consequence(const struct finder *f, const struct node *n,
+                                      const struct resource *r, enum result_kind kind)
 {
-    for (unsigned i = 0; i < position; i++)
-        if (l->items[i].resource == l->items[position].resource)
-            return false;
-    return true;
+    if (is_running_copy_on(n, r))
+        return arena_printf(f->a, "node %s runs resource %s, but could not restart it", n->name,
+                            r->name);
+    return arena_printf(f->a, "node %s %s resource %s of group %s", n->name,
+                        kind == RESULT_CANNOT_START ? "could not start"
+                        : kind == RESULT_DIFFERS    ? "differs from the owner of"
+                                                    : "is not ready to take over",
+                        r->name, r->group->name);
 }
 
-/* Join the first defects of the first resources, and name all resources but the first. */
-static const char *format_reasons(const struct finder *f, struct attention_defects *l,
-                                  struct attention_names *others)
+/* A warning is meant to be fixed, so it offers other ways out only if no remedy is known. */
+static const char *format_advice(const struct finder *f, const struct node *n,
+                                 const struct attention_defect *d, enum result_kind kind)
 {
-    const char *reasons = l->items[0].text;
+    const char *advice =
+        d->remedy != nullptr
+            ? d->remedy
+            : arena_printf(f->a, "%s on %s",
+                           kind == RESULT_NO_IMAGE ? "pull or load the image" : "fix that",
+                           n->name);
 
-    l->items[0].is_in_text = true;
-    for (unsigned i = 1; i < l->count; i++) {
-        struct attention_defect *d = &l->items[i];
-
-        if (!is_first_of_its_resource(l, i))
-            continue;
-        d->is_in_text = others->count < ATTENTION_NAMES_MAX;
-        if (d->is_in_text && strstr(reasons, d->text) == NULL)
-            reasons = arena_printf(f->a, "%s; for %s, %s", reasons, d->resource->name, d->text);
-        attention_names_add(others, d->resource->name);
-    }
-    return reasons;
+    if (kind != RESULT_DIFFERS && d->remedy != nullptr)
+        return advice;
+    if (is_running_copy_on(n, d->resource))
+        return arena_printf(f->a, "%s, and leave the copy running", advice);
+    if (kind != RESULT_DIFFERS)
+        advice = arena_printf(f->a,
+                              "%s; if the resource is not meant to run there, `holdfast resource "
+                              "owners %s remove %s`",
+                              advice, shell_operand(resource_definition(d->resource)->name).text,
+                              shell_operand(n->name).text);
+    return d->accept != nullptr ? arena_printf(f->a, "%s; to accept it, `%s`", advice, d->accept)
+                                : advice;
 }
 
-static void check_failover_readiness(const struct finder *f, const struct node *n,
-                                     const struct check_results *lacks, enum attention_kind kind)
+/* The text has only the first defect. Clients give each further one a line. */
+static void warn_of_defects(const struct finder *f, const struct node *n,
+                            const struct check_results *all, enum attention_kind kind)
 {
     struct attention_defects defects = {0};
-    struct attention_names others = {0};
-    bool may_start = list_defects(f, n, lacks, kind, &defects);
+    const struct check_result *head = list_defects(f, n, all, kind, &defects);
 
-    if (defects.count == 0)
+    if (head == nullptr)
         return;
-    const struct resource *first = defects.items[0].resource;
-    const char *reasons = format_reasons(f, &defects, &others);
     struct attention_item *item = attention_add_for_object(f, kind, n->id, n->name);
-    const char *more = others.count == 0
-                           ? ""
-                           : arena_printf(f->a, " (nor %s)", attention_format_names(f, &others));
+    struct attention_defect *first = &defects.items[0];
 
+    first->is_in_text = true;
     item->defects = defects;
-    if (is_running_copy_on(n, first)) {
-        item->text = arena_printf(f->a, "node %s runs resource %s, but could not restart it%s: %s",
-                                  n->name, first->name, more, reasons);
-        item->advice = arena_printf(f->a, "fix that on %s, and leave the copy running", n->name);
-        return;
+    item->text = arena_printf(f->a, "%s: %s", format_consequence(f, n, first->resource, head->kind),
+                              first->text);
+    item->advice = format_advice(f, n, first, head->kind);
+}
+
+static void warn_of_same_files(const struct finder *f, const struct node *n)
+{
+    struct attention_names faults = {0};
+    const char *remedy = nullptr;
+
+    RESULTS_EACH (found, check_record_defects(f->facts->checks)) {
+        if (found->node != n->id || found->kind != RESULT_NOT_SAME ||
+            cluster_resource(f->facts->cluster, found->resource) == NULL)
+            continue;
+        attention_names_add(&faults, arena_strdup(f->a, found->text));
+        if (remedy == nullptr && found->remedy[0] != '\0')
+            remedy = arena_strdup(f->a, found->remedy);
     }
-    item->text = arena_printf(f->a, "node %s %s resource %s of group %s%s: %s", n->name,
-                              may_start ? "is not ready to take over" : "could not start",
-                              first->name, first->group->name, more, reasons);
-    item->advice = arena_printf(
-        f->a,
-        "%s on %s; if the resource is not meant to run there, "
-        "`holdfast resource owners %s remove %s`",
-        kind == ATTENTION_IMAGE_MISSING ? "pull or load the image" : "fix that", n->name,
-        shell_operand(resource_definition(first)->name).text, shell_operand(n->name).text);
-    if (defects.items[0].accept != NULL)
-        item->advice = arena_printf(f->a, "%s; if it does not need that path, `%s`", item->advice,
-                                    defects.items[0].accept);
+    if (faults.count == 0)
+        return;
+    struct attention_item *item =
+        attention_add_for_object(f, ATTENTION_FILES_DIFFER, n->id, n->name);
+
+    item->text = arena_printf(f->a, "on node %s, %s", n->name, attention_format_names(f, &faults));
+    item->advice = remedy;
 }
 
 /* Get the first resource whose possible owners exclude a node that could otherwise take over `g`;
@@ -279,8 +339,10 @@ void attention_check_failover_targets(const struct finder *f)
     for (const struct node *n = NULL; (n = cluster_next_node(c, n)) != NULL;) {
         if (n->state == NODE_DOWN)
             continue;
-        check_failover_readiness(f, n, &lacks, ATTENTION_STANDBY_UNFIT);
-        check_failover_readiness(f, n, &lacks, ATTENTION_IMAGE_MISSING);
+        warn_of_defects(f, n, &lacks, ATTENTION_STANDBY_UNFIT);
+        warn_of_defects(f, n, &lacks, ATTENTION_IMAGE_MISSING);
+        warn_of_same_files(f, n);
+        warn_of_defects(f, n, &lacks, ATTENTION_STANDBY_DIFFERS);
         attention_check_guest_memory(f, n);
         warn_of_guest_definitions(f, n);
     }

@@ -213,7 +213,8 @@ def test_a_successful_start_withdraws_a_warning_for_all_later_owners(pair):
 
 
 @pytest.mark.parametrize("group, remedy", [
-    ("web", "group php provides it, so run `holdfast resource move front --to php`"),
+    ("web", "group php provides it, so run `holdfast resource move front --to php`; delete a "
+            "group that this empties"),
     ("php", None)])
 def test_the_socket_of_another_service_asks_for_one_group(pair, group, remedy):
     pair.owner.sh("mkdir /run/php; mkfifo -m 666 /run/php/socket")

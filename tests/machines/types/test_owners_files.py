@@ -7,7 +7,7 @@ import pytest
 from hosts import DATA, Host, cluster, wait_for
 
 PATIENCE_S = 120
-WORDS = {"unfit": "is not ready to take over", "differs": "with other files than",
+WORDS = {"unfit": "is not ready to take over", "differs": "differs from the owner",
          "stays-behind": "whose own disk has the data"}
 IDLE = "import time\ntime.sleep(9999)\n"
 
@@ -230,6 +230,10 @@ def test_the_last_specification_outlives_its_owner_and_failed_starts():
                 RestartDelay=200 'CommandLine=exec python3 /opt/api.py'
             holdfast group online api --node n1 --wait""")
         wait_for_paths(n2, "unfit", ("n2", "/opt/api.py"), ("n3", "/opt/api.py"))
+        assert [line for line in n2.holdfast("cluster", "status").splitlines() if "api.py" in line
+                ] == ["! node n2 is not ready to take over resource api-app of group api: the file "
+                      "/opt/api.py is missing (also on n3): on the standby, run "
+                      "`ssh n1 tar cP /opt/api.py | tar xP`"]
         n1.machine.cut_power()
         wait_for(lambda: n2.sh(f"cat {DATA}/resources/*.log || :").count("can't open file") >= 5,
                  "the service keeps failing on n2", PATIENCE_S)

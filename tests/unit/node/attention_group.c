@@ -231,9 +231,14 @@ Test(attention_group, each_reason_of_an_unfit_standby_is_named)
         care_group(&t, numbered(i), NULL, 0);
         add_defect(numbered(i), defects[i]);
     }
-    care_expect(&t, "standby-unfit:2",
-                "node b is not ready to take over resource g0 of group g0 (nor g1): the user shop "
-                "does not exist; for g1, unlike on a, a firewall blocks TCP port 80");
+    const struct attention_item *unfit = care_expect(&t, "standby-unfit:2", "g0");
+
+    cr_expect_str_eq(
+        unfit->text,
+        "node b could not start resource g0 of group g0: the user shop does not exist");
+    cr_assert_eq(unfit->defects.count, 2);
+    cr_expect_not(unfit->defects.items[1].is_in_text);
+    cr_expect_str_eq(unfit->defects.items[1].text, defects[1].text);
     cr_expect_eq(care_expect(&t, "image-missing:2", "g2")->severity, SEVERITY_NOTICE);
 }
 
@@ -257,7 +262,7 @@ Test(attention_group, each_resource_keeps_a_defect_in_a_list_that_is_too_long)
         for (unsigned rank = 0; rank < EACH; rank++)
             add_file_finding(numbered(i), RESULT_UNFIT, rank, "/etc/x");
     }
-    const struct attention_defects *all = &care_expect(&t, "standby-unfit:2", "24 more")->defects;
+    const struct attention_defects *all = &care_expect(&t, "standby-unfit:2", "g0")->defects;
 
     cr_expect_eq(all->count, ATTENTION_DEFECTS_MAX);
     cr_expect_eq(all->count + all->omitted, GROUPS * EACH);
@@ -284,9 +289,11 @@ Test(attention_group, notices_about_files_have_the_command_that_accepts_them)
     care_group(&t, "db", NULL, 0);
     add_file_finding("db", RESULT_DIFFERS, 0, "/etc/a b");
     add_file_finding("db", RESULT_DIFFERS, 1, "/etc/$(c)");
-    cr_expect_not_null(
-        strstr(care_expect(&t, "standby-differs:2", "/etc/$(c)")->advice,
-               "`holdfast resource set db MayDiffer+='/etc/a b' MayDiffer+='/etc/$(c)'`"));
+    const struct attention_item *item = care_expect(&t, "standby-differs:2", "/etc/a b");
+
+    cr_expect_not_null(strstr(item->advice, "`holdfast resource set db MayDiffer+='/etc/a b'`"));
+    cr_expect_str_eq(item->defects.items[1].accept,
+                     "holdfast resource set db MayDiffer+='/etc/$(c)'");
 }
 
 Test(attention_group, a_group_with_one_possible_owner_has_no_standby_unless_that_is_meant)
