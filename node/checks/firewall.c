@@ -4,10 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "net/rpc/rpc.h"
+#include "node/checks/files/describer.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/port_probe.h"
 #include "node/checks/ports.h"
@@ -35,9 +37,8 @@ static const char *why_ports_cannot_be_probed(const struct cluster *c, const str
 {
     const struct net_interface *from = client_interface(c, r->group, r->group->owner),
                                *to = client_interface(c, r->group, standby);
-    uint16_t ports[CLIENT_PORTS_MAX];
 
-    if (list_client_ports(r, ports) == 0)
+    if (!recorder_observes_type(r) && list_client_ports(r).count == 0)
         return "no property such as ReadyTcp names a port";
     if (group_may_change_firewall(r->group))
         return "a resource of the group may open the port";
@@ -53,6 +54,7 @@ static const char *why_ports_cannot_be_probed(const struct cluster *c, const str
 struct served_test {
     struct standby *standby;
     struct rpc_request *request;
+    const char *why_not; /* NULL: the ports are probed. */
 };
 
 static const struct resource *find_resource_online_on(const struct standby *s, uint64_t id,
@@ -72,13 +74,14 @@ static void on_standby_scanned(const struct port_scan *scan, void *data)
     struct served_test *k = data;
     struct message result;
     struct sink *out = message_begin_map(&result);
-    uint16_t filtered_port = 0;
 
-    for (unsigned i = scan->count; i-- > 0;)
+    sink_kv_str(out, "why_not", k->why_not);
+    sink_kv_uint(out, "probed", scan->count);
+    sink_kv_array_begin(out, "filtered");
+    for (unsigned i = 0; i < scan->count && !k->standby->closing; i++)
         if (scan->probes[i].state == PORT_SILENT || scan->probes[i].state == PORT_REJECTED)
-            filtered_port = scan->probes[i].port;
-    sink_kv_bool(out, "has_probed", scan->count > 0);
-    sink_kv_uint(out, "filtered_port", k->standby->closing ? 0 : filtered_port);
+            sink_uint(out, scan->probes[i].port);
+    sink_end(out);
     message_reply(k->request, &result);
     k->standby->served_firewall_tests--;
     free(k);
@@ -93,13 +96,23 @@ static bool port_may_be_published(const struct resource *r)
             if_nametoindex("cni-podman0") != 0);
 }
 
+static struct client_ports list_ports_to_probe(struct standby *s, const struct resource *r)
+{
+    const struct check_job *job = queue_find(s, CHECK_DESCRIPTION, r->id);
+    const struct described *described = job != nullptr ? (const void *)job->state : nullptr;
+    struct client_ports all = list_client_ports(r);
+
+    for (unsigned i = 0; described != nullptr && i < described->ports.count; i++)
+        client_ports_add(&all, described->ports.items[i]);
+    return all;
+}
+
 void firewall_serve(struct standby *s, uint32_t caller, const struct value *params,
                     struct rpc_request *request)
 {
     const struct resource *r =
         s != NULL ? find_resource_online_on(s, value_number(params, "resource"), s->config.self)
                   : NULL;
-    uint16_t ports[CLIENT_PORTS_MAX];
 
     if (r == NULL || s->served_firewall_tests >= SERVED_MAX) {
         rpc_reply_error(request, RPC_S_SERVER_TOO_BUSY, NULL);
@@ -108,13 +121,16 @@ void firewall_serve(struct standby *s, uint32_t caller, const struct value *para
     const struct cluster *c = replica_cluster(s->config.replica);
     struct served_test *k = xmalloc(sizeof *k);
     struct port_scan *scan = port_scan_start(s->config.loop, &s->closing, on_standby_scanned, k);
+    const struct client_ports ports = list_ports_to_probe(s, r);
 
-    *k = (struct served_test){s, request};
+    *k = (struct served_test){s, request, why_ports_cannot_be_probed(c, r, caller)};
     s->served_firewall_tests++;
-    if (why_ports_cannot_be_probed(c, r, caller) != NULL || port_may_be_published(r))
-        return;
-    for (unsigned i = 0, count = list_client_ports(r, ports); i < count; i++)
-        port_scan_add(scan, &client_interface(c, r->group, caller)->facts.address, ports[i]);
+    if (ports.count == 0)
+        k->why_not = "the service was not seen to offer a TCP port";
+    else if (port_may_be_published(r))
+        k->why_not = "the owner has a container bridge";
+    for (unsigned i = 0; k->why_not == nullptr && i < ports.count; i++)
+        port_scan_add(scan, &client_interface(c, r->group, caller)->facts.address, ports.items[i]);
 }
 
 /* -------------------------------------------------------------- on the standby */
@@ -146,40 +162,44 @@ static void finish_with_filtered_port(struct check_job *job, const struct resour
     const struct cluster *c = check_job_cluster(job);
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
-    if (!state_of(job)->owner_serves_it) {
-        check_job_note(job, RESULT_NOT_POSSIBLE,
-                       "the port is filtered, and does not answer on the owner either");
-        check_job_finish_with_period(job, REMEMBER_MS);
+    if (state_of(job)->blocked_port == 0) {
+        if (state_of(job)->has_passing_port)
+            check_job_note(job, RESULT_PASSED, "");
+        else
+            check_job_note(job, RESULT_NOT_POSSIBLE,
+                           "its ports are filtered, and do not answer on the owner either");
+        check_job_finish(job);
         return;
     }
     check_job_note(
         job, RESULT_UNFIT,
         arena_printf(&a, "unlike on %s, a firewall blocks TCP port %u on interface %s",
-                     cluster_node_name(c, r->group->owner), (unsigned)state_of(job)->filtered_port,
+                     cluster_node_name(c, r->group->owner), (unsigned)state_of(job)->blocked_port,
                      client_interface(c, r->group, check_job_config(job)->self)->facts.adapter));
     check_job_finish(job);
 }
 
-/* The first probe went to the owner's own address, where a rule for just the floating IP would
- * filter the port as it does here. The second, if any, went to the floating IP. */
+/* Each port has two probes. The first went to the owner's own address, where a rule for just the
+ * floating IP would filter the port as it does here. The second went to the clients' address. */
 static void on_owner_scanned(const struct port_scan *scan, void *data)
 {
     struct check_job *job = data;
     const struct resource *r = find_tested_resource(job);
-    enum port_state state = scan->probes[0].state;
 
     if (r == NULL) {
         check_job_finish(job);
         return;
     }
-    state_of(job)->filtered_port = scan->probes[0].port;
-    state_of(job)->owner_serves_it =
-        state == PORT_OPEN || (state == PORT_CLOSED && scan->probes[1].state == PORT_OPEN);
+    for (const struct port_probe *p = scan->probes; p < scan->probes + scan->count; p += 2)
+        if (state_of(job)->blocked_port == 0 &&
+            (p[0].state == PORT_OPEN || (p[0].state == PORT_CLOSED && p[1].state == PORT_OPEN)))
+            state_of(job)->blocked_port = p->port;
     state_of(job)->known_until_ms = job->began_ms + REMEMBER_MS;
     finish_with_filtered_port(job, r);
 }
 
-static void try_port_on_owner(struct check_job *job, const struct resource *r, uint16_t port)
+static void try_ports_on_owner(struct check_job *job, const struct resource *r,
+                               const struct client_ports *filtered)
 {
     const struct net_interface *owners =
         client_interface(check_job_cluster(job), r->group, r->group->owner);
@@ -188,28 +208,39 @@ static void try_port_on_owner(struct check_job *job, const struct resource *r, u
         port_scan_start(check_job_config(job)->loop, &job->standby->closing, on_owner_scanned, job);
     struct ip_address floating;
 
-    port_scan_add(scan, &owners->facts.address, port);
-    if (ip != NULL && ip_parse(resource_text_property(ip, "Address"), &floating))
-        port_scan_add(scan, &floating, port);
+    if (ip == NULL || !ip_parse(resource_text_property(ip, "Address"), &floating))
+        floating = owners->facts.address;
+    state_of(job)->blocked_port = 0;
+    state_of(job)->known_until_ms = 0;
+    for (unsigned i = 0; i < filtered->count; i++) {
+        port_scan_add(scan, &owners->facts.address, filtered->items[i]);
+        port_scan_add(scan, &floating, filtered->items[i]);
+    }
 }
 
 static void on_owner_answer(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct check_job *job = data;
-    const struct firewall_state *state = state_of(job);
+    struct firewall_state *state = state_of(job);
     const struct resource *r = code == 0 ? find_tested_resource(job) : NULL;
-    uint16_t port = (uint16_t)value_number(result, "filtered_port");
-    bool has_probed = value_is_true(result, "has_probed");
+    const char *why_not = value_text(result, "why_not");
+    struct client_ports filtered = {};
 
-    if (r != NULL && port == 0)
-        check_job_note(job, has_probed ? RESULT_PASSED : RESULT_NOT_POSSIBLE,
-                       has_probed ? "" : "the owner has a container bridge");
-    if (r == NULL || port == 0)
+    VALUE_EACH (port, value_get(result, "filtered"))
+        client_ports_add(&filtered, (uint16_t)port->uint);
+    uint64_t digest = digest_bytes(filtered.items, sizeof filtered.items);
+
+    state->has_passing_port = filtered.count < value_number(result, "probed");
+    if (r != NULL && filtered.count == 0)
+        check_job_note(job, why_not[0] == '\0' ? RESULT_PASSED : RESULT_NOT_POSSIBLE, why_not);
+    if (r == NULL || filtered.count == 0) {
         check_job_finish(job);
-    else if (port == state->filtered_port && job->began_ms < state->known_until_ms)
+    } else if (digest == state->tried && job->began_ms < state->known_until_ms) {
         finish_with_filtered_port(job, r);
-    else
-        try_port_on_owner(job, r, port);
+    } else {
+        state->tried = digest;
+        try_ports_on_owner(job, r, &filtered);
+    }
 }
 
 enum check_need firewall_need(struct check_job *job, const struct resource *r)

@@ -1,9 +1,9 @@
 /* CHECK_FIREWALL: finds the TCP ports of a service that its owner serves, and that a firewall
  * filters on this node. A node cannot test its own firewall, so it asks the owner to probe it:
  *
- *   peer.firewall  {resource}  ->  {has_probed, filtered_port}
+ *   peer.firewall  {resource}  ->  {why_not, probed, filtered: [PORT]}
  *
- * Loop thread. */
+ * The ports are those of the definition, and the recorded ones. Loop thread. */
 #ifndef HOLDFAST_NODE_CHECKS_FIREWALL_H
 #define HOLDFAST_NODE_CHECKS_FIREWALL_H
 
@@ -11,9 +11,10 @@
 
 /* Only a port that is filtered here costs the running service a connection, and seldom. */
 struct firewall_state {
-    uint64_t run;           /* A digest of the owner, settings and start that the rest is about. */
-    uint16_t filtered_port; /* The port that was last tried on the owner; 0: none. */
-    bool owner_serves_it;
+    uint64_t run;          /* A digest of the owner, settings and start that the rest is about. */
+    uint64_t tried;        /* A digest of the filtered ports that were last tried on the owner. */
+    uint16_t blocked_port; /* The first of them that the owner serves; 0: none. */
+    bool has_passing_port; /* The firewall filters only some of the service's ports. */
     uint64_t known_until_ms;
 };
 

@@ -99,25 +99,28 @@ static struct ports list_resource_ports(const struct resource *r, const struct t
     return l;
 }
 
-unsigned list_client_ports(const struct resource *r, uint16_t ret[CLIENT_PORTS_MAX])
+void client_ports_add(struct client_ports *l, uint16_t port)
+{
+    for (unsigned i = 0; i < l->count; i++)
+        if (l->items[i] == port)
+            return;
+    if (l->count < CLIENT_PORTS_MAX)
+        l->items[l->count++] = port;
+}
+
+struct client_ports list_client_ports(const struct resource *r)
 {
     const struct type *t = type_find(r->type);
-    struct arena a = {0};
+    [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct ports l = list_resource_ports(r, t, &a);
-    unsigned count = 0;
+    struct client_ports found = {};
 
-    arena_release(&a);
     if (t != NULL && t->is_container && strcmp(resource_text_property(r, "Network"), "host") != 0)
-        return 0;
-    for (unsigned i = 0; i < l.count && count < CLIENT_PORTS_MAX; i++) {
-        bool is_new = !l.items[i].is_udp;
-
-        for (unsigned k = 0; k < count; k++)
-            is_new &= ret[k] != l.items[i].number;
-        if (is_new)
-            ret[count++] = l.items[i].number;
-    }
-    return count;
+        return found;
+    for (unsigned i = 0; i < l.count; i++)
+        if (!l.items[i].is_udp)
+            client_ports_add(&found, l.items[i].number);
+    return found;
 }
 
 void write_defined_ports(const struct resource *r, struct sink *s)

@@ -20,10 +20,19 @@ struct port_conflict {
 struct port_conflict find_port_conflict(const struct cluster *c, uint32_t self,
                                         const struct resource *r, const struct type *t);
 
-enum { CLIENT_PORTS_MAX = 4 };
-/* Get the TCP ports of `r` that a node's firewall must pass, and return their number. The published
- * ports of a container are none: the engine's own rules pass those while the container runs. */
-unsigned list_client_ports(const struct resource *r, uint16_t ret[CLIENT_PORTS_MAX]);
+constexpr unsigned CLIENT_PORTS_MAX = 32;
+
+/* Distinct TCP ports. A zeroed struct is empty. */
+struct client_ports {
+    uint16_t items[CLIENT_PORTS_MAX];
+    unsigned count;
+};
+
+/* Add a port, unless the list has it or is full. */
+void client_ports_add(struct client_ports *l, uint16_t port);
+/* Get the ports that the definition of `r` names, and that a node's firewall must pass. The
+ * published ports of a container are none: the engine's own rules pass those while it runs. */
+struct client_ports list_client_ports(const struct resource *r);
 /* Write an item {port, udp} for each port that a health check of `r` uses, or that it publishes. */
 void write_defined_ports(const struct resource *r, struct sink *s);
 

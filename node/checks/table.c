@@ -92,7 +92,6 @@ const struct check_row check_table[CHECK_COUNT] = {
 bool check_is_expected(const struct node *n, const struct resource *r, enum check_id check)
 {
     bool runs_once = r->state == RESOURCE_ONLINE && r->original == nullptr;
-    uint16_t ports[CLIENT_PORTS_MAX];
 
     if (!resource_is_desired(r) || !standby_check_applies(r))
         return false;
@@ -103,7 +102,7 @@ bool check_is_expected(const struct node *n, const struct resource *r, enum chec
         return unmanaged_is_sought_on(r, n);
     case CHECK_FIREWALL:
         return runs_once && standby_check_has_program(r) && !resource_has_disk(r) &&
-               list_client_ports(r, ports) > 0;
+               list_client_ports(r).count > 0;
     default:
         return runs_once && recorder_observes_type(r);
     }
