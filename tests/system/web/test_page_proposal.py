@@ -96,4 +96,22 @@ def test_the_console_leads_from_a_running_unit_to_its_group(hosts: list[Host]) -
         page.look_at("init-7-group")
         n1.holdfast("group", "move", "shop", "--to", "n1", "--wait")
         assert n2.sh(f"curl -sS --noproxy '*' http://{NETWORK}.80:8080/order") == "42"
+
+        for host in hosts:
+            host.write("/etc/systemd/system/till.service", UNIT.replace("8080", "8081"))
+        n1.sh("systemctl start till")
+        page.open(web)
+        page.press("New group", within="main")
+        page.press("Start from a running service")
+        page.fill("Service", "till")
+        page.press("Look at it")
+        page.wait_text("It joins the group shop", within=DIALOG)
+        page.press("Propose a group")
+        page.wait_text("Hand till over", within=DIALOG)
+        n1.sh("systemctl stop till")
+        page.tick("I have done these steps")
+        page.preview("till-app")
+        page.confirm("Add till to shop")
+        wait_for(lambda: n2.succeeds(f"curl -fsS --noproxy '*' http://{NETWORK}.80:8081/order"),
+                 "the added unit serves the group's data", 120)
         n1.holdfast("group", "delete", "shop", "--with-resources", "--yes")
