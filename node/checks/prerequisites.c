@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/format/scan.h"
 #include "groupmgr/state/cluster_stop.h"
-#include "groupmgr/state/resources/alternatives.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/checks/files/comparer.h"
@@ -87,8 +86,7 @@ static bool has_guest_fault(const struct check_job *job)
 
 bool prerequisites_cover(const struct node *self, const struct resource *r)
 {
-    return (node_may_have_to_start(self->id, r) || disk_protection_depends_on_node(r)) &&
-           node_may_run_resource(self, r);
+    return node_may_have_to_start(self->id, r) || disk_protection_depends_on_node(r);
 }
 
 static void record_disk_prediction(struct check_job *job, const struct disk_report *disk)
@@ -225,10 +223,10 @@ void prerequisites_run(struct check_job *job, const struct resource *r)
 /* -------------------------------------------------------------- configuration */
 
 /* The check of a disk would test the owner's reservation. */
-bool configuration_covers(const struct node *self, const struct resource *r)
+bool configuration_covers(const struct node *, const struct resource *r)
 {
     return resource_is_desired(r) && standby_check_applies(r) && !resource_has_disk(r) &&
-           node_may_run_resource(self, r) && standby_check_has_program(r);
+           standby_check_has_program(r);
 }
 
 /* The check may run the service's own tests, so it is made only while the resource runs well on

@@ -208,7 +208,7 @@ struct check_job *queue_find_or_add(struct standby *s, enum check_id check,
                                     const struct resource *r)
 {
     if (s == nullptr || s->closing || r == nullptr || own_node(s) == nullptr ||
-        !check_table[check].covers(own_node(s), r))
+        !check_table[check].covers(own_node(s), r) || !node_may_run_resource(own_node(s), r))
         return nullptr;
     return find_or_add(s, check, r->id);
 }
@@ -320,8 +320,11 @@ static void visit_groups(struct standby *s, const struct node *self)
     g = g != nullptr ? g : cluster_next_group(c, nullptr);
     for (unsigned visits = 0; g != nullptr && visits < VISITS_PER_TICK;
          g = cluster_next_group(c, g)) {
-        for (unsigned i = 0; i < g->resource_count; i++)
-            visit_resource(s, self, g->resources[i], chosen);
+        unsigned count = group_is_allowed_on(g, self) ? g->resource_count : 0;
+
+        for (unsigned i = 0; i < count; i++)
+            if (!resource_is_unused_on(g->resources[i], self))
+                visit_resource(s, self, g->resources[i], chosen);
         visits += 1 + g->resource_count;
     }
     s->queue.next_group = g != nullptr ? g->id : 0;

@@ -77,7 +77,8 @@ struct check_row {
     /* Start the check, and call check_job_finish() when it has ended, perhaps from inside. Without
      * this function, another row or module provides the results. */
     void (*run)(struct check_job *job, const struct resource *r);
-    /* Return whether `self` has a job for `r`. Every row of SCOPE_RESOURCE with a `run` has it. */
+    /* Return whether `self`, a possible owner of `r`, has a job for it. Every row of SCOPE_RESOURCE
+     * with a `run` has this. */
     bool (*covers)(const struct node *self, const struct resource *r);
     /* Called every second; `r` is null with SCOPE_NODE. Without it, the answer is NEED_RUN. */
     enum check_need (*need)(struct check_job *job, const struct resource *r);

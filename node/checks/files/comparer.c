@@ -18,6 +18,7 @@
 enum {
     ANSWER_MS = 25000,
     FRESH_WAIT_MS = 15000, /* For an owner that is about to have a description. */
+    FRESH_PAUSE_MS = 500,
     ASK_AGAIN_MS = 5000,
     ASK_ROUTINE_MS = 300000, /* An owner announces only a limited number of its resources. */
     DEFECTS_ARE_NEW_MS = 600000,
@@ -315,10 +316,12 @@ static void go_on_after_asking(struct comparison *e, bool is_answered, bool will
 
     e->is_outdated |= !is_answered;
     e->ask_at_ms = now_ms(e) + (is_answered ? ASK_ROUTINE_MS : ASK_AGAIN_MS);
-    e->waits_for_owner =
-        !is_answered && will_answer && needs_fresh && now_ms(e) < job->began_ms + FRESH_WAIT_MS;
-    if (!e->waits_for_owner)
+    if (is_answered || !will_answer || !needs_fresh || now_ms(e) >= job->began_ms + FRESH_WAIT_MS) {
         compare(e);
+        return;
+    }
+    e->waits_until_ms = now_ms(e) + FRESH_PAUSE_MS;
+    DL_APPEND2(comparer_of(e)->to_ask, e, ask_prev, ask_next);
 }
 
 static void on_answer(uint32_t code, const char *, const struct value *result, void *data)
@@ -361,7 +364,8 @@ static struct rpc_conn *fill_fetch(struct comparer *k, struct fetch *f)
 
         if (f->count == SPECIFICATIONS_PER_CALL_MAX)
             break;
-        if (conn != nullptr ? node != f->node : node_is_being_asked(k, node))
+        if (now_ms(e) < e->waits_until_ms ||
+            (conn != nullptr ? node != f->node : node_is_being_asked(k, node)))
             continue;
         DL_DELETE2(k->to_ask, e, ask_prev, ask_next);
         if (conn == nullptr && node != 0)
@@ -409,9 +413,9 @@ void comparer_flush(struct comparer *k)
 
 /* -------------------------------------------------------------------- the row */
 
-bool comparison_covers(const struct node *self, const struct resource *r)
+bool comparison_covers(const struct node *, const struct resource *r)
 {
-    return survey_covers(r) && node_may_run_resource(self, r);
+    return survey_covers(r);
 }
 
 /* What this node has described as the owner serves it later as a standby. */
@@ -459,9 +463,6 @@ enum check_need comparison_need(struct check_job *job, const struct resource *r)
         (e->digest == 0 || e->settings != survey_settings(r)))
         lose_specification(e, 0);
     follow_own_description(e, r);
-    if (e->waits_for_owner)
-        DL_APPEND2(comparer_of(e)->to_ask, e, ask_prev, ask_next);
-    e->waits_for_owner = false;
     if (is_to_be_compared(job, r)) {
         if (find_source(job, r) != nullptr)
             follow_source(e, find_source(job, r));

@@ -29,8 +29,8 @@ struct comparison {
     /* Asking for it. */
     uint64_t source_run, announced; /* The running resource as of the last visit. */
     uint64_t ask_at_ms;
-    bool is_outdated;     /* The owner may have another specification by now. */
-    bool waits_for_owner; /* The run asks again at the next tick. */
+    bool is_outdated;        /* The owner may have another specification by now. */
+    uint64_t waits_until_ms; /* The run asks again then, since the owner is nearly ready. */
     struct comparison *ask_prev, *ask_next;
     /* Comparing. */
     uint64_t compared_digest; /* The digest in the running process; 0: its result is void. */
