@@ -118,3 +118,26 @@ Test(check_record, only_a_change_is_news_but_every_message_has_the_age)
     cr_expect_lt(check_record_time_ms(rec, OTHER, CHECK_MACHINE), clock_boot_ms() - 4000);
     cr_expect_eq(check_record_time_ms(rec, OTHER, CHECK_FENCING), 0);
 }
+
+/* A node of 0.5.0 needs the list `lacks`, and sends only these two fields of a finding. */
+Test(check_record, unmanaged_services_are_reported_across_releases)
+{
+    [[gnu::cleanup(arena_release)]] struct arena a = {};
+    struct message m;
+    struct sink *s = message_begin_map(&m);
+
+    sink_kv_array(s, "unmanaged", 1);
+    sink_map(s, 2);
+    sink_kv_uint(s, "resource", RESOURCE);
+    sink_kv_str(s, "text", "7 2");
+    check_record_read(rec, OTHER, message_to_value(&m, &a));
+    const struct check_results *all = check_record_list(rec, CHECK_UNMANAGED);
+
+    cr_assert_str_eq(check_results_find_text(all, OTHER, RESOURCE), "7 2");
+    check_record_put(rec, CHECK_UNMANAGED, 0, all, false);
+    check_record_write(rec, message_begin(&m));
+    const struct value *sent = message_to_value(&m, &a);
+
+    cr_expect_not_null(value_get_array(sent, "lacks"));
+    cr_expect_str_eq(value_text(value_get_array(sent, "unmanaged")->items, "text"), "7 2");
+}
