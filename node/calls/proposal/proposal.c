@@ -417,10 +417,11 @@ static void note_consequences(struct group_proposal *p)
         add_note(p, "The old container has a restart policy, so podman-restart.service can start "
                     "it at boot, beside the new one. Remove it once you trust the new one.");
     if (p->home == DATA_NONE && local != NULL)
-        add_note(p, arena_printf(p->a,
-                                 "You have said that there is no data. Whatever is in %s stays "
-                                 "behind at each move.",
-                                 local));
+        add_note(p,
+                 arena_printf(p->a,
+                              "You have said that there is no data. If the service writes some to "
+                              "%s, its group stays on that node.",
+                              local));
     if (p->home == DATA_EACH)
         add_note(p, "Each node keeps its own data. After a move, clients do not see what they "
                     "have stored on the former node.");

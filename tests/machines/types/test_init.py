@@ -345,7 +345,7 @@ def test_nothing_is_guessed_and_wrong_answers_are_refused(hosts: list[Host], dis
         assert reason in refusal(n1, words)
     from_afar = json.loads(n2.sh(f"holdfast --json init till --node n1 {NO_ANSWERS}"))
     assert from_afar["directories"] == ["/var/lib/till"]
-    assert "Whatever is in /var/lib/till stays behind" in from_afar["notes"][0]
+    assert "If the service writes some to /var/lib/till" in from_afar["notes"][0]
 
 
 def test_a_terminal_is_asked_until_the_answers_fit(hosts: list[Host]) -> None:

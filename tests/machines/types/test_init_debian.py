@@ -80,7 +80,7 @@ def test_the_status_names_the_data_of_a_unit_that_was_said_to_have_none() -> Non
             node.sh(f"{redis.setup}\necho appendonly yes >>/etc/redis/redis.conf")
         n1.sh(f"systemctl start {redis.unit}")
         proposed = init(n1, f"{redis.unit} --data none --address {ADDRESS}")
-        assert proposed.says("Whatever is in /var/lib/redis stays behind at each move")
+        assert proposed.says("If the service writes some to /var/lib/redis")
         follow_steps(nodes, proposed)
         store(redis, n1, n1, ADDRESS, "order")
         wait_for(lambda: "MayDiffer+=/var/lib/redis" in n1.holdfast("cluster", "status"),
