@@ -47,7 +47,7 @@ static const struct {
      {"the resources of %s have no possible owner in common", 1, "no-common-owner"}},
     {ERROR_NODE_CANT_HOST_RESOURCE,
      {"none of the alternatives that %s depends on can %s", 1, "no-alternative"}},
-    {ERROR_HOST_NODE_NOT_RESOURCE_OWNER, {"%s has data in /%s", 1, "data-elsewhere"}},
+    {ERROR_HOST_NODE_NOT_RESOURCE_OWNER, {"%s has data in %s", 1, "data-elsewhere"}},
     {ERROR_NODE_CANT_HOST_RESOURCE, {"%s lacks a mount with the data of %s", 1, "storage-missing"}},
     {ERROR_HOST_NODE_NOT_AVAILABLE, {"%sno other node can take %s", 2, "no-other-node"}},
     {ERROR_CLUSTER_NODE_DOWN, {"%sno other node can take what %s has", 2, "no-drain-target"}},

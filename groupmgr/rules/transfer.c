@@ -350,8 +350,10 @@ static void fail_move_of_pinned_group(struct cluster *c, struct group_record *g)
 
     if (pin.resource == nullptr)
         return;
-    record_refused_move(c, &g->group, pin.resource,
-                        data_pin_text_with_remedy(&pin, &(struct phrase){}));
+    struct reply refusal;
+
+    refuse_pinned(&refusal, pin);
+    record_refused_move(c, &g->group, pin.resource, refusal.detail);
     transfer_turn_back(c, g, g->owner, ERROR_NODE_CANT_HOST_RESOURCE);
 }
 

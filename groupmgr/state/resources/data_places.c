@@ -204,27 +204,14 @@ bool resource_has_data_on_owner(const struct resource *r)
     return resource_data_missing_on(r, &group_record(r->group)->owner->node).resource == nullptr;
 }
 
-const char *data_pin_text(const struct data_pin *pin, struct phrase *ret)
-{
-    snprintf(ret->text, sizeof ret->text, "%.200s has data in %s on the %s of %.200s",
-             pin->resource->name, pin->path, pin->is_lost ? "former disk" : "own disk", pin->node);
-    return ret->text;
-}
-
-const char *data_pin_text_with_remedy(const struct data_pin *pin, struct phrase *ret)
-{
-    size_t len = strlen(data_pin_text(pin, ret));
-
-    snprintf(ret->text + len, sizeof ret->text - len,
-             ": put it on the group's storage, or accept its loss with MayDiffer+=%s",
-             shell_path(pin->path).text);
-    return ret->text;
-}
-
 uint32_t refuse_pinned(struct reply *reply, struct data_pin pin)
 {
-    return refuse(reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER, "%s",
-                  data_pin_text_with_remedy(&pin, &(struct phrase){}));
+    return refuse(
+        reply, ERROR_HOST_NODE_NOT_RESOURCE_OWNER,
+        "%s has data in %s on the %s disk of %s: put it on the group's storage, or accept "
+        "its loss with MayDiffer+=%s",
+        pin.resource->name, pin.path, pin.is_lost ? "former" : "own", pin.node,
+        shell_path(pin.path).text);
 }
 
 /* ---------------------------------------------------------------- changes */

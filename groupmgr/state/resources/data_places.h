@@ -66,15 +66,11 @@ struct data_pin group_awaited_data(const struct cluster *c, const struct group *
 const char *resource_data_node_name(const struct resource *r);
 /* `r` must not be the resource of a set itself. */
 bool resource_has_data_on_owner(const struct resource *r);
-/* Get the clause "api has data in /var/lib/api on the own disk of n1". Returns ret->text. */
-const char *data_pin_text(const struct data_pin *pin, struct phrase *ret);
-/* Like data_pin_text(), followed by the ways out. */
-const char *data_pin_text_with_remedy(const struct data_pin *pin, struct phrase *ret);
+/* Write a refusal that names the data and the ways out, and return its error code. */
+uint32_t refuse_pinned(struct reply *reply, struct data_pin pin);
 
 /* ---------------------------------------------------------- for the rules */
 
-/* Refuse a command because of `pin`, and return the error code. */
-uint32_t refuse_pinned(struct reply *reply, struct data_pin pin);
 /* Add a copy of `place`, for which data_place_is_news() is true. */
 void data_places_add(struct cluster *c, struct resource_record *r, const struct data_place *place);
 /* Forget the places of `r` on an own disk that have this `path`; null: all of them. */

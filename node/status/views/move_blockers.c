@@ -163,9 +163,10 @@ const char *move_blocker_reason(const struct cluster *c, const struct group *g, 
         if (others[i].rule == PLACEMENT_CHOSEN)
             return NULL;
     const struct data_pin pin = group_data_pin(c, g);
+    struct reply refusal;
 
-    if (pin.resource != nullptr)
-        return arena_strdup(a, data_pin_text_with_remedy(&pin, &(struct phrase){}));
+    if (pin.resource != nullptr && refuse_pinned(&refusal, pin) != 0)
+        return arena_strdup(a, refusal.detail);
     const char *text = count == 0 ? "there is no other node" : "";
     for (unsigned i = 0; i < count && i < NODES_SHOWN_MAX; i++)
         text = arena_printf(a, "%s%s%s %s", text, i == 0 ? "" : "; ",
