@@ -5,7 +5,7 @@ import { duration, presentMs } from './clock.js';
 import { report } from './outcome.js';
 import { ended, sentence } from './parts.js';
 import { offer, ROUTINE_MS, WAIT_FOR_LOCKS, warningText } from './routines.js';
-import { redraw } from './state.js';
+import { hasRole, redraw } from './state.js';
 
 /**
  * @typedef {import('./dom.js').View} View
@@ -97,8 +97,11 @@ export const drillButton = name => offer('Drill', '', {
     begin: runDrill,
 });
 
-/** @type {(name: string) => View} */
-export const drillGroupButton = name => offer('Drill', '', {
+/**
+ * A grant for certain groups is not enough for a drill.
+ * @type {(name: string) => View}
+ */
+export const drillGroupButton = name => hasRole('operate') && offer('Drill', '', {
     target: path`/groups/${name}/drill`,
     role: 'operate',
     says: `Drill ${name}`,
