@@ -13,7 +13,7 @@
 #include "node/checks/files/recorder.h"
 #include "node/checks/port_probe.h"
 #include "node/checks/ports.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 

@@ -12,7 +12,7 @@
 #include "net/rpc/rpc.h"
 #include "node/checks/drift.h"
 #include "node/checks/prerequisites.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 

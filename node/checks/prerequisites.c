@@ -10,7 +10,7 @@
 #include "net/rpc/rpc.h"
 #include "node/checks/files/comparer.h"
 #include "node/checks/ports.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/checks/verdict_report.h"
 #include "node/peers/peers.h"
 #include "node/services/disk_settings.h"

@@ -5,7 +5,7 @@
 
 #include "base/log/log.h"
 #include "base/memory.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/checks/verdict_report.h"
 #include "node/replica/replica.h"
 

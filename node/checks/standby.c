@@ -10,7 +10,7 @@
 #include "node/checks/files/describer.h"
 #include "node/checks/node_checks.h"
 #include "node/checks/prerequisites.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
 

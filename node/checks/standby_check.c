@@ -18,7 +18,7 @@
 #include "groupmgr/state/resources/sets.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/host/config/config.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"

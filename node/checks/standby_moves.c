@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "groupmgr/state/placement/move_check.h"
 #include "net/rpc/rpc.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/replica/replica.h"
 
 enum { SERVED_MAX = 64 };

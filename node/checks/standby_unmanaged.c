@@ -12,7 +12,7 @@
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/resources/sets.h"
 #include "net/msgpack.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"

@@ -2,7 +2,7 @@
 
 #include "base/log/log.h"
 #include "node/checks/prerequisites.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/peers/relay/relay.h"
 #include "node/replica/replica.h"
 #include "node/services/disk_settings.h"

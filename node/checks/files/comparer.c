@@ -11,7 +11,7 @@
 #include "net/rpc/rpc.h"
 #include "node/checks/files/describer.h"
 #include "node/checks/files/survey_terms.h"
-#include "node/checks/standby_private.h"
+#include "node/checks/standby_state.h"
 #include "node/peers/peers.h"
 #include "resources/os/foreign_text.h"
 

@@ -1,6 +1,6 @@
 /* What the queue and the rows of the table of checks share. */
-#ifndef HOLDFAST_NODE_CHECKS_STANDBY_PRIVATE_H
-#define HOLDFAST_NODE_CHECKS_STANDBY_PRIVATE_H
+#ifndef HOLDFAST_NODE_CHECKS_STANDBY_STATE_H
+#define HOLDFAST_NODE_CHECKS_STANDBY_STATE_H
 
 #include "groupmgr/groupmgr.h"
 #include "node/checks/queue.h"
