@@ -321,7 +321,7 @@ static void extend_group(const struct writer *w)
 {
     const struct group_proposal *p = w->p;
     const char *both = arena_printf(w->a, "holdfast export %s | cat - %s",
-                                    shell_operand(p->group).text, quoted(w, p->file));
+                                    shell_operand(p->group).text, shell_path(p->file).text);
 
     COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
             "%s | holdfast plan -", both);

@@ -53,10 +53,11 @@ static void add_defect(struct inspection *in, const struct resource *r,
         findings_add(&in->findings, f, "On node %s, %s.", in->node, found->text);
         return;
     }
+    const char *setting_word = check_result_acceptance(found, in->a);
+
     if (found->path[0] != '\0')
         f.fix = arena_printf(in->a, "%s If it is meant, run `holdfast resource set %s %s`.", f.fix,
-                             shell_operand(resource_definition(r)->name).text,
-                             check_result_acceptance(found, in->a));
+                             shell_operand(resource_definition(r)->name).text, setting_word);
     findings_add(&in->findings, f, "Node %s %s resource %s of group %s: %s.", in->node,
                  is_unfit ? "is not ready to take over" : "has other files than the owner of",
                  r->name, r->group->name, found->text);
