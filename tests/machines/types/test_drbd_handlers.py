@@ -34,9 +34,9 @@ def set_state(node, text):
     node.path("/tmp/draft").rename(node.path("/tmp/events2"))
 
 
-def set_peer(node, connection, disk):
+def set_peer(node, connection, disk, role="Secondary"):
     whom = "name:r0 peer-node-id:0 conn-name:peer"  # As DRBD 8.4 has it.
-    set_state(node, f"exists connection {whom} connection:{connection}\n"
+    set_state(node, f"exists connection {whom} connection:{connection} role:{role}\n"
               f"exists peer-device {whom} peer-disk:{disk}\n")
 
 
@@ -85,7 +85,7 @@ def test_a_fenced_peer_is_promoted_only_after_its_resync():
         assert handler(n1, "fence") == 1, "no copy runs"
         start([n1, n2])
         wait_for(lambda: "without its peer" in status(n1), "the handler is missed")
-        set_peer(n2, "Connecting", "DUnknown")
+        set_peer(n2, "Connected", "UpToDate", "Primary")  # As for ten seconds after a crash.
         moved = n1.machine.try_run(*"holdfast group move nfs --to n2 --wait".split())
         assert "may lack acknowledged writes" in moved.stdout + moved.stderr
         assert n2.sh("cat /tmp/role || true") != "8"

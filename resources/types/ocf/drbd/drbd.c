@@ -23,7 +23,10 @@
 
 #define STATE "drbdsetup events2 --now \"$DRBD_RESOURCE\" | "
 #define IS_DRBD_9 STATE "grep ' conn-name:' | grep -qv ' conn-name:peer '"
-#define HAS_LOST_PEER STATE "grep '^exists connection ' | grep -qv ' connection:Connected'"
+/* A primary that has crashed still shows as connected for ten seconds. */
+#define HAS_ALL_PEERS                                  \
+    "peers=$(" STATE "grep '^exists connection ') && " \
+    "! echo \"$peers\" | grep -qv ' connection:Connected role:Secondary'"
 #define HAS_FAILED_PEER_DISK \
     STATE "grep -E ' peer-disk:(Diskless|Failed)' | grep -qv ' peer-client:yes'"
 
@@ -167,7 +170,7 @@ bool drbd_fences_itself(const struct instance *in)
 enum driver_outcome drbd_check_promotion(const struct instance *in)
 {
     if (!is_drbd_clone_instance(in) || in->d->disk.fencing == DISK_FENCING_NONE ||
-        in->d->copy.keeps_role || run_script(in, HAS_LOST_PEER) != 0)
+        in->d->copy.keeps_role || run_script(in, HAS_ALL_PEERS) == 0)
         return DRIVER_DONE;
     const char *missing = find_missing_drbd_setting(in);
 
