@@ -68,8 +68,8 @@ def test_a_reservation_is_foretold_and_a_standby_without_one_needs_attention(nod
             assert guards(n2, "rows")["n3"] == (None, "cannot-start")
             paste(n2, said(n2, "cluster", "status"), "owners")
             assert guards(n2, "rows") == dict.fromkeys(["n1", "n2"], ("reservation", "fails-over"))
-        paste(n2, wait_until_said(n2, "has not been tested", "cluster", "status"), "disk test")
-        assert "has not been tested" not in said(n2, "cluster", "status")
+        paste(n2, wait_until_said(n2, "not passed a disk test", "cluster", "status"), "disk test")
+        assert "not passed a disk test" not in said(n2, "cluster", "status")
         n2.holdfast("resource", "delete", "rows")
 
 
