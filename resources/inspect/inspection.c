@@ -117,7 +117,8 @@ static const char *list_files(struct inspector *in, const struct found_path *f)
 
     for (const struct directory_entry *e = found_path_list(f, LISTED_ENTRIES_MAX, in->a);
          e != NULL && e->name != NULL; e++)
-        if (e->type != DT_DIR && !name_is_leftover(e->name))
+        if (e->type != DT_DIR && !name_is_leftover(e->name) && !name_is_certificate_hash(e->name) &&
+            !place_is_runtime_interface(found_path_child(f, e->name, in->a)))
             bytes_printf(&names, "%s/", e->name);
     return names.len > 0 ? arena_strndup(in->a, (char *)names.data, names.len) : "";
 }

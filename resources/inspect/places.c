@@ -240,6 +240,11 @@ bool name_is_leftover(const char *name)
            has_suffix(name, "bak disabled old orig save");
 }
 
+bool name_is_certificate_hash(const char *name)
+{
+    return strspn(name, "0123456789abcdef") == 8 && fnmatch(".[0-9]", name + 8, 0) == 0;
+}
+
 /* Python opens only DIR/__pycache__/NAME.TAG.pyc, but ignores that without DIR/NAME.py (PEP 3147).
  */
 const char *place_source_of_cache(const char *path, struct arena *a)

@@ -43,6 +43,8 @@ bool place_is_configuration(const char *path);
 bool place_is_library(const char *path);
 /* Editors and package managers leave such files, and programs skip them. */
 bool name_is_leftover(const char *name);
+/* OpenSSL finds a certificate by a link of such a name, which follows from the contents. */
+bool name_is_certificate_hash(const char *name);
 /* Get the source file of which `path` is a compiled cache; NULL if it is no such cache. */
 const char *place_source_of_cache(const char *path, struct arena *a);
 

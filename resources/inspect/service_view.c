@@ -257,6 +257,34 @@ static void read_texts(struct service_view *v)
             add_text(v, u->found, TEXT_PROGRAM);
 }
 
+/* Many programs load the system's whole trust store, whether or not they use TLS. It also holds
+ * each node's own certificates. So only those count that the settings name, and the bundle, which
+ * stands for all authorities. */
+static void forget_trust_store(struct service_view *v, const char *directory)
+{
+    const struct used_path *store = service_view_find(v, directory);
+    unsigned count = 0;
+
+    if (store == nullptr || (store->use & RECORD_LIST) == 0)
+        return;
+    for (const struct directory_entry *e =
+             found_path_list(store->found, LISTED_ENTRIES_MAX, v->in->a);
+         e != nullptr && e->name != nullptr; e++) {
+        const char *link = found_path_child(store->found, e->name, v->in->a);
+        const struct used_path *u = service_view_find(v, path_lookup(v->in->lookup, link)->path);
+
+        if (is_read_text(u) && !name_is_certificate_hash(e->name) &&
+            !name_is_in_list(e->name, "ca-certificates.crt ca-bundle.crt") &&
+            mentions_find_word(&v->mentions, e->name) == nullptr)
+            v->used[u - v->used].use = 0;
+    }
+    v->used[store - v->used].use &= ~(unsigned)RECORD_LIST;
+    for (unsigned i = 0; i < v->used_count; i++)
+        if (v->used[i].use != 0)
+            v->used[count++] = v->used[i];
+    v->used_count = count;
+}
+
 struct service_view service_view_build(struct inspector *in, const char *dir,
                                        const struct value *request,
                                        const struct start_record *record)
@@ -276,5 +304,7 @@ struct service_view service_view_build(struct inspector *in, const char *dir,
     describe_accounts(&v);
     list_used_paths(&v);
     read_texts(&v);
+    forget_trust_store(&v, "/etc/ssl/certs");
+    forget_trust_store(&v, "/etc/pki/tls/certs");
     return v;
 }

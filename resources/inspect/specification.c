@@ -308,6 +308,9 @@ static void add_link_if_used(struct builder *b, const struct found_path *directo
     const struct found_path *f =
         path_lookup_trail(b->v->in->lookup, found_path_child(directory, name, b->a), &trail);
 
+    if (name_is_certificate_hash(name) &&
+        mentions_find_word(&b->v->mentions, path_name(f->path)) != nullptr)
+        return; /* The service opens that certificate by its name. */
     if (is_input(b, f) || (f->kind == PATH_DIRECTORY && !path_is_within(directory->path, f->path) &&
                            service_view_uses_below(b->v, f->path)))
         add_links(b, &trail, f->kind == PATH_FILE ? use : USE_UNSURE, account);
@@ -466,7 +469,7 @@ static void add_unit_overrides(struct builder *b, const struct used_path *u)
     add_links(b, &trail, 0, u->account);
     p.path = drop_ins;
     p.role = look_up(b, drop_ins)->kind == PATH_MISSING ? ROLE_ABSENT : ROLE_INPUT;
-    p.use = USE_INCLUDES | USE_UNSURE;
+    p.use = USE_INCLUDES | USE_UNSURE | USE_CREATED; /* Holdfast makes it for its own drop-in. */
     p.suffixes = "conf/";
     add(b, p, R_OK);
 }

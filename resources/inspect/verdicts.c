@@ -61,6 +61,8 @@ const char *verdicts_format_copying(const char *owner, const char *path, struct 
 
 static const char *copy_from_owner(const struct comparison *c, const char *path)
 {
+    if (strcmp(path, "/etc/ssl/certs/ca-certificates.crt") == 0) /* An upgrade would undo a copy. */
+        return "install the owner's certificate authorities, and run `update-ca-certificates`";
     return place_is_packaged(path)
                ? arena_printf(c->out->a, "install the same packages as on %s", c->owner)
                : verdicts_format_copying(c->owner, path, c->out->a);

@@ -268,6 +268,46 @@ def test_a_host_in_the_settings_is_compared_unless_it_is_the_owner(pair, owner, 
         "differs: /etc/hosts has no address for db, unlike on n1"] * is_compared
 
 
+@pytest.mark.parametrize("on_owner, on_standby, finding", [
+    ("zz-holdfast-boot.conf", "", None),
+    ("", "zz-holdfast-boot.conf", None),
+    ("zz-holdfast-boot.conf my.conf", "", "unfit: the file {}/my.conf is missing"),
+    ("zz-holdfast-boot.conf", "my.conf", "differs: the file {}/my.conf exists, unlike on n1")])
+def test_only_the_administrators_drop_ins_are_compared(pair, on_owner, on_standby, finding):
+    drop_ins = "/etc/systemd/system/shop.service.d"
+    for node, names in (pair.owner, on_owner), (pair.standby, on_standby):
+        give_own_etc(node)
+        node.sh(f"for name in {names}; do install -D /dev/null {drop_ins}/$name; done")
+    pair.both("echo [Service] >/opt/shop.service")
+    pair.record({"/opt/shop.service": DEFINES} |
+                {f"{drop_ins}/{name}": DEFINES for name in on_owner.split()})
+    assert pair.findings() == ([finding.format(drop_ins)] if finding else [])
+
+
+@pytest.mark.parametrize("settings, damage, finding", [
+    ("", "rm own.pem ca.pem /opt/ca.crt", None),
+    ("", "echo >ca-certificates.crt",
+     "differs: the file /etc/ssl/certs/ca-certificates.crt has other contents than on n1"),
+    ("cert /etc/ssl/certs/own.pem", ":",
+     "differs: the file /etc/ssl/certs/own.pem has other contents than on n1"),
+    ("cert /etc/ssl/certs/own.pem", "rm own.pem",
+     "unfit: the file /etc/ssl/certs/own.pem is missing"),
+    ("ca-file ca.pem", "rm /opt/ca.crt", "unfit: the file /opt/ca.crt is missing")])
+def test_of_a_trust_store_only_the_bundle_and_named_certificates_count(pair, settings, damage,
+                                                                       finding):
+    store = "/etc/ssl/certs"
+    for number, node in enumerate([pair.owner, pair.standby]):
+        give_own_etc(node)
+        node.sh(f"""echo 'ca-base {store} {settings}' >/opt/shop.conf; mkdir -p {store}; cd {store}
+            echo x | tee ca-certificates.crt /opt/ca.crt; ln -s /opt/ca.crt ca.pem
+            echo {number} | tee own.pem n{number}.pem; ln -s own.pem 0123abc{number}.0""")
+    read = ["/opt/shop.conf", "/opt/ca.crt",
+            *(f"{store}/{name}" for name in ["ca-certificates.crt", "own.pem", "n0.pem"])]
+    pair.record({store: LIST} | dict.fromkeys(read, READ))
+    pair.standby.sh(f"cd {store}; {damage}")
+    assert pair.findings() == ([finding] if finding else [])
+
+
 def test_a_dependency_excuses_only_what_has_changed_since_its_start(pair):
     pair.owner.sh("echo >/opt/early; sleep 0.2; echo >/opt/late")
     late_ms = (pair.owner.top / "opt/late").stat().st_ctime_ns // 1000000
