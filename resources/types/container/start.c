@@ -175,12 +175,8 @@ static enum driver_outcome take_over_container(struct driver *d, const char *id)
     return driver_set_answer(DRIVER_DONE, 0, "taken over: the container was already running");
 }
 
-/* Save the data of `container`, and get the query of the request that removes it. */
-static const char *prepare_removal(struct driver *d, json_t *container)
+static const char *removal_query(struct driver *d)
 {
-    json_auto_t *held = json_incref(container);
-
-    volumes_rescue_unmapped(d, held);
     return driver_number(d, "ScratchVolumes") != 0 ? REMOVAL_WITH_VOLUMES : REMOVAL;
 }
 
@@ -224,7 +220,12 @@ static enum driver_outcome start_from_spec(struct driver *d, json_t *spec)
         return take_over_container(d, id);
     if (runs)
         driver_log("replacing the container %s, which runs with another configuration", name);
-    a = remove_old_container(d, id, prepare_removal(d, a.body));
+    json_auto_t *old = json_incref(a.body);
+    const char *obstacle = volumes_rescue_unmapped(d, old);
+
+    if (obstacle != nullptr) /* Another node would start without the data, too. */
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_RESOURCE_FAILED, "%s", obstacle);
+    a = remove_old_container(d, id, removal_query(d));
     if (!a.ok && a.status != HTTP_NOT_FOUND)
         return fail_with_reply(&a, "remove the previous container");
     return start_new_container(d, spec);
@@ -283,13 +284,15 @@ void remove_own_container(struct driver *d, uint32_t limit_ms)
 {
     struct engine_answer a =
         engine_call_container(d, "GET", spec_container_name(d), "/json", limit_ms);
-
     const char *id = copy_container_id(d, a.body);
+    json_auto_t *old = json_incref(a.body);
+    bool is_own = a.ok && spec_match(d, NULL, old) == SPEC_SAME_NODE;
+    const char *obstacle = is_own ? volumes_rescue_unmapped(d, old) : nullptr;
 
-    if (a.ok && spec_match(d, NULL, a.body) == SPEC_SAME_NODE)
-        a = engine_call_container(d, "DELETE", id, prepare_removal(d, a.body), limit_ms);
-    if (!a.ok && a.status != HTTP_NOT_FOUND) {
-        driver_log("cannot remove the container yet: %s", a.text);
+    if (is_own && obstacle == nullptr)
+        a = engine_call_container(d, "DELETE", id, removal_query(d), limit_ms);
+    if (obstacle != nullptr || (!a.ok && a.status != HTTP_NOT_FOUND)) {
+        driver_log("cannot remove the container yet: %s", obstacle != nullptr ? obstacle : a.text);
         return;
     }
     holds_drop(d->holds, HOLD_UNDO);

@@ -154,20 +154,25 @@ static const char *prepare_data_path(struct driver *d, const json_t *mount)
                         digest_bytes(key, strlen(key)));
 }
 
-/* Add a volume to `spec`, in place of a mount without a source that Options has for `target`. */
-static void mount_volume(json_t *spec, const char *name, const char *target)
+/* Add a volume to `spec`, in place of a mount without a source that Options has for `target`. The
+ * option z labels it for SELinux, and the engines take that only in Binds. */
+static void mount_volume(struct driver *d, json_t *spec, const char *name, const char *target)
 {
+    const char *bind = arena_printf(&d->call, "%s:%s:z", name, target);
+
+    if (!json_is_array(json_nested(spec, "HostConfig", "Binds")))
+        json_object_set_new(json_object_get(spec, "HostConfig"), "Binds", json_array());
     json_t *binds = json_nested(spec, "HostConfig", "Binds");
     json_t *mounts = json_nested(spec, "HostConfig", "Mounts");
 
     for (size_t i = json_array_size(binds); i-- > 0;)
-        if (strcmp(json_text(json_array_get(binds, i)), target) == 0)
+        if (strcmp(json_text(json_array_get(binds, i)), target) == 0 ||
+            strcmp(json_text(json_array_get(binds, i)), bind) == 0)
             json_array_remove(binds, i);
     for (size_t i = json_array_size(mounts); i-- > 0;)
         if (strcmp(json_text(json_object_get(json_array_get(mounts, i), "Target")), target) == 0)
             json_array_remove(mounts, i);
-    json_array_append_new(
-        mounts, json_pack("{ss ss ss}", "Type", "volume", "Source", name, "Target", target));
+    json_array_append_new(binds, json_string(bind));
 }
 
 static enum driver_outcome map_volume(struct driver *d, const json_t *mount, json_t *spec)
@@ -192,7 +197,7 @@ static enum driver_outcome map_volume(struct driver *d, const json_t *mount, jso
                                                     .limit_ms = driver_number(d, "StartTimeout")});
     if (!a.ok)
         return fail_with_reply(&a, arena_printf(&d->call, "create the volume for %s", target));
-    mount_volume(spec, name, target);
+    mount_volume(d, spec, name, target);
     driver_log("the data of the volume %s is in %s", target, path);
     return DRIVER_DONE;
 }
@@ -209,7 +214,7 @@ enum driver_outcome volumes_map_unmapped(struct driver *d, const json_t *contain
 }
 
 /* STORED(0.5.0): its containers have anonymous volumes. */
-void volumes_rescue_unmapped(struct driver *d, const json_t *container)
+const char *volumes_rescue_unmapped(struct driver *d, const json_t *container)
 {
     const json_t *mounts = json_object_get(container, "Mounts");
 
@@ -221,9 +226,16 @@ void volumes_rescue_unmapped(struct driver *d, const json_t *container)
         if (!is_local || !is_unmapped(d, container, mount))
             continue;
         const char *path = prepare_data_path(d, mount);
-        if (rename(source, path) == 0)
+        int error = rename(source, path) == 0 ? 0 : errno;
+        bool is_source_gone = error == 0 || rmdir(source) == 0 || errno == ENOENT;
+
+        if (is_source_gone)
             mkdir(source, 0755); /* The engine expects it. */
+        else if (error == ENOTEMPTY || error == EEXIST)
+            driver_log("%s has data already, so %s stays", path, source);
         else
-            driver_log("cannot move %s to %s, so it stays: %s", source, path, strerror(errno));
+            return arena_printf(&d->call, "cannot move a volume's data (%s): run `mv -T %s %s`",
+                                strerror(error), shell_path(source).text, shell_path(path).text);
     }
+    return nullptr;
 }

@@ -19,7 +19,8 @@
 enum driver_outcome volumes_check_present(struct driver *d, const json_t *spec);
 /* Add a lasting volume to `spec` for each unmapped volume of `container`, which has never run. */
 enum driver_outcome volumes_map_unmapped(struct driver *d, const json_t *container, json_t *spec);
-/* Before `container` is removed, move the data of its unmapped volumes to those lasting ones. */
-void volumes_rescue_unmapped(struct driver *d, const json_t *container);
+/* Before `container` is removed, move the data of its unmapped volumes to those lasting ones.
+ * Returns null, or why that has failed. The container must then stay, and no other may start. */
+const char *volumes_rescue_unmapped(struct driver *d, const json_t *container);
 
 #endif

@@ -357,14 +357,41 @@ def test_an_unmapped_volume_is_kept_unless_it_is_scratch(engine, properties, opt
     assert box.online().starts() == starts
 
 
-def test_the_anonymous_volume_of_an_older_container_is_reused(engine):
+@pytest.mark.parametrize("is_on_another_mount", [False, True])
+def test_the_anonymous_volume_of_an_older_container_is_reused(engine, is_on_another_mount):
     """Version 0.5.0 made containers like this one."""
     box = Box(engine, script=COUNTER, Volumes={"/data": {}})
     engine.host.sh(f"""{engine.kind} run --name {box.container} --network none --volume /data \\
         --label holdfast.resource={box.name} --label holdfast.folder=/var/lib/holdfast \\
         {IMAGE} /bin/sh -c 'echo old >/data/starts'""")
+    if is_on_another_mount:
+        (mount,) = engine.inspect(box.container)["Mounts"]
+        kept = pathlib.Path(mount["Source"]).parents[2] / "holdfast-volumes"
+        engine.host.sh(f"mkdir -p {kept}; mount --bind {kept} {kept}")
+        (advice,) = set(re.findall("`(mv .*?)`", box.failure()))
+        engine.host.sh(advice)
     box.online()
+    if is_on_another_mount:
+        engine.host.sh(f"umount --lazy {kept}")
     assert (box.folder / "starts").read_text().split() == ["old", "start"]
+
+
+@pytest.mark.skipif(bool(engines.why_not("podman")), reason=engines.why_not("podman"))
+def test_data_in_a_local_volume_keeps_the_group_on_its_node():
+    script = "while :; do date >>/data/orders; sleep 0.2; done"
+    with cluster(2) as nodes:
+        both = [Engine(node, "podman") for node in nodes]
+        for engine in both:
+            create_volume(engine, "orders")
+        for box in [Box(both[0], "StopTimeout=0", script=script, Volumes={"/data": {}}),
+                    Box(both[0], "StopTimeout=0", "Volumes=orders:/data", script=script)]:
+            group = f"g{box.name}"
+            box.node.holdfast("group", "online", group, "--wait")
+            wait_for(lambda: box.node.ask("resource", "show", box.name).get("data_places"),
+                     "its data is found")
+            (other,) = {"n1", "n2"} - {box.node.ask("group", "show", group)["owner"]}
+            refused = box.node.machine.try_run("holdfast", "group", "move", group, "--to", other)
+            assert refused.returncode != 0 and "has data in" in refused.stderr, refused
 
 
 @pytest.mark.parametrize("network", ["host", "none"])
