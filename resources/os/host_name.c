@@ -62,6 +62,11 @@ static bool cover_file(const char *path, void (*fill)(FILE *, const char *), con
            mount(copy, path, nullptr, MS_BIND, nullptr) == 0;
 }
 
+static bool hide_socket(const char *path)
+{
+    return mount("/dev/null", path, nullptr, MS_BIND, nullptr) == 0 || errno == ENOENT;
+}
+
 bool host_name_enter(const char *name)
 {
     if (name == nullptr || name[0] == '\0')
@@ -69,8 +74,8 @@ bool host_name_enter(const char *name)
     if (unshare(CLONE_NEWUTS | CLONE_NEWNS) != 0 || sethostname(name, strlen(name)) != 0 ||
         mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
         return false;
-    /* The C library asks nscd first, which would answer from the machine's /etc/hosts. */
-    if (mount("/dev/null", "/run/nscd/socket", nullptr, MS_BIND, nullptr) != 0 && errno != ENOENT)
+    /* The C library may ask these first, and they would answer from the machine's /etc/hosts. */
+    if (!hide_socket("/run/nscd/socket") || !hide_socket("/run/systemd/resolve/io.systemd.Resolve"))
         return false;
     return mount("tmpfs", SCRATCH, "tmpfs", 0, nullptr) == 0 &&
            cover_file("/etc/hosts", write_hosts, name) &&

@@ -17,19 +17,19 @@ for unit; do
     wanted="$wanted|(/usr)?${program#/usr}\$"
 done
 
-# Prints "source PACKAGE SOURCE" and "file PACKAGE PATH".
+# Prints "source PACKAGE SOURCE" and "file PACKAGE PATH", or "failed".
 list_packages() {
-    if cd /var/lib/dpkg/info; then
-        dpkg-query --show --showformat 'source ${Package} ${source:Package}\n'
+    if [ -s /var/lib/dpkg/status ] && cd /var/lib/dpkg/info; then
+        dpkg-query --show --showformat 'source ${Package} ${source:Package}\n' || echo failed
         # A package does not list a directory that its scripts create, but its purge removes that.
         {
             grep -HE "^($wanted)" -- *.list
             grep -HoE '/(etc|var/lib|var/spool|srv)/[[:alnum:]_.-]+' -- *.postrm
         } | sed -E 's/^([^:]*)(:[^:/]*)?\.(list|postrm):/file \1 /'
-    else
-        rpm --query --all --queryformat \
-            'source %{NAME} %{SOURCERPM}\n[file %{=NAME} %{FILENAMES}\n]' |
-            grep -E "^source |^file [^ ]* ($wanted)"
+    elif command -v rpm >/dev/null; then
+        { rpm --query --all --queryformat \
+            'source %{NAME} %{SOURCERPM}\n[file %{=NAME} %{FILENAMES}\n]' || echo failed; } |
+            grep -E "^failed|^source |^file [^ ]* ($wanted)"
     fi
 }
 
@@ -41,16 +41,17 @@ list_defaults() {
     done
 }
 
-{ list_packages; list_defaults "$@"; } | awk -v units="$units" '
+found=$({ list_packages; list_defaults "$@"; } | awk -v units="$units" '
 function without_usr(path) { sub(/^\/usr/, "", path); return path }
 function parent(path) { sub(/\/[^\/]*$/, "", path); return path }
 
-# Plugins add files to the directory that bears the name of a package.
+# Plugins add files to the directory that bears the name of a package. /var/lib bears none.
 function belongs_to(path, package,    names, count, i, own) {
     count = (path in owners) ? split(owners[path], names, " ") : 0
     for (i = 1; i <= count; i++)
         own += source[names[i]] == source[package]
-    return own > 0 && (own == count || index(package, substr(path, length(parent(path)) + 2)) == 1)
+    return own > 0 && (own == count ||
+        (parent(path) != "/var" && index(package, substr(path, length(parent(path)) + 2)) == 1))
 }
 
 # A file in a directory such as /etc/logrotate.d is read by another program.
@@ -60,6 +61,7 @@ function is_listed(path, package) {
         (path in has_entries || path !~ /^\/etc\/.*\// || parent(path) == "/etc/default")
 }
 
+$1 == "failed" { has_failed = 1 }
 $1 == "source" { source[$2] = $3 }
 $1 == "default" && !($3 in owners) { print $2 ":" $3 }
 $1 == "file" && NF == 3 {
@@ -93,4 +95,8 @@ END {
             if (!((parents[i] package) in owners))
                 print unit ":" parents[i] package
     }
-}' | sort -u
+    exit has_failed
+}')
+status=$?
+printf '%s\n' "$found" | sort -u
+exit $status

@@ -13,6 +13,7 @@
 #include "resources/inspect/discovery/unit_data.h"
 #include "resources/inspect/discovery/watch.h"
 #include "resources/inspect/places.h"
+#include "resources/os/host_name.h"
 
 static const char shown_properties[] =
     "--property=Id,LoadState,ActiveState,UnitFileState,ControlGroup,Type,RemainAfterExit,User,"
@@ -161,7 +162,8 @@ static void refuse_if_unmanageable(struct subject *s)
                        "%s has Type=oneshot, and nothing that Holdfast could stop. Name the "
                        "running service behind it, or give it RemainAfterExit=yes and an ExecStop",
                        id);
-    else if (!field_is(shown, "PAMName", "", a))
+    else if (!field_is(shown, "PAMName", "", a) &&
+             !text_starts_with(helper_field(shown, "PAMName", a), PAM_NAME_PREFIX))
         subject_refuse(s, "%s has PAMName=, which Holdfast cannot manage. Remove that setting", id);
     else if (name_is_in_list(helper_field(shown, "StandardInput", a),
                              "socket tty tty-force tty-fail"))
@@ -414,6 +416,11 @@ static void add_bystanders(struct subject *s)
 {
     struct text_set running = unit_list_running(s->a);
 
+    if (running.count == TEXT_SET_MAX)
+        subject_gap(s,
+                    "Only %d of the running units were examined. If the service needs a unit "
+                    "that is missing here, name it too.",
+                    TEXT_SET_MAX);
     for (unsigned i = 0; i < running.count; i++) {
         struct subject *unit = unit_new(s, running.items[i]);
         struct text_set later = unit_words(unit->shown, "Before", s->a);
@@ -456,7 +463,7 @@ static void describe_unit(struct subject *s, struct subject *unit)
 {
     struct sink *properties = message_begin_map(&unit->properties);
     struct sink *details = message_begin_map(&unit->details);
-    const char *command = helper_field(unit->shown, "ExecStartEx", s->a);
+    const char *flags = strstr(helper_field(unit->shown, "ExecStartEx", s->a), " ; flags=");
 
     sink_kv_str(properties, "ServiceName", unit->name);
     if (field_is(unit->shown, "RemainAfterExit", "yes", s->a))
@@ -464,8 +471,8 @@ static void describe_unit(struct subject *s, struct subject *unit)
     sink_kv_str(details, "package", unit->package);
     sink_kv_str(details, "tie", unit->tie);
     sink_kv_bool(details, "refuses_host_name",
-                 strstr(command, "privileged") != nullptr ||
-                     strstr(command, "no-setuid") != nullptr);
+                 flags != nullptr && (strstr(flags, "privileged") != nullptr ||
+                                      strstr(flags, "no-setuid") != nullptr));
     sink_kv_bool(details, "managed", unit->is_managed);
     text_set_write(&unit->needs, "needs", details);
     if (unit->is_managed)

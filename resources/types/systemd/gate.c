@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/driver/secrets.h"
+#include "resources/os/host_name.h"
 #include "resources/types/systemd/boot_gate.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/runtime_file.h"
@@ -211,8 +212,9 @@ static const char *find_directory_of_other_user(const struct service *s, struct 
 }
 
 /* systemd opens a PAM session only for a unit with a user. And with Type=exec, version 252 waits in
- * vain for the session's helper process to exec. The unit's own User= and Type= show only while the
- * drop-in has neither, so those are added in a second step. */
+ * vain for the session's helper process to exec. Nor does it load a unit with PAMName= whose
+ * KillMode= spares processes, which Holdfast kills after a stop anyway. The unit's own settings
+ * show only while the drop-in lacks them, so those are added in a second step. */
 static int apply_drop_in_with_host_name(struct driver *d, struct manager *m, struct service *s)
 {
     const char *path = unit_pam_path(s->id, &d->call);
@@ -222,7 +224,8 @@ static int apply_drop_in_with_host_name(struct driver *d, struct manager *m, str
         snprintf(m->error, sizeof m->error, "cannot write %s: %s", path, strerror(errno));
         return -EIO;
     }
-    int rc = apply_drop_in(d, m, s, GATE_OWN, lines);
+    bool is_surely_loadable = strcmp(s->kill_mode, "control-group") == 0;
+    int rc = apply_drop_in(d, m, s, GATE_OWN, is_surely_loadable ? lines : "");
     if (rc < 0)
         return rc;
     bool lacks_user = s->user[0] == '\0' && !s->dynamic_user;
@@ -233,7 +236,8 @@ static int apply_drop_in_with_host_name(struct driver *d, struct manager *m, str
                  directory);
         return -EINVAL;
     }
-    lines = arena_printf(&d->call, "%s%s%s", lines, lacks_user ? "User=root\n" : "",
+    lines = arena_printf(&d->call, "%s%s%s%s", lines, lacks_user ? "User=root\n" : "",
+                         name_is_in_list(s->kill_mode, "process none") ? "KillMode=mixed\n" : "",
                          strcmp(s->type, "exec") == 0 ? "Type=simple\n" : "");
     return apply_drop_in(d, m, s, GATE_OWN, lines);
 }

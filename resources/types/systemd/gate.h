@@ -33,7 +33,6 @@
 #include "resources/types/systemd/service.h"
 
 #define PERMITS "/run/holdfast-permits"
-#define PAM_NAME_PREFIX "holdfast-unit-"
 
 /* Get the path PERMITS/UNIT.SUFFIX, in the arena of the current call. */
 const char *permit_path(struct driver *d, const char *unit, const char *suffix);

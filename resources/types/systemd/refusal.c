@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "resources/os/host_name.h"
 #include "resources/types/systemd/gate.h"
 #include "resources/types/systemd/handover.h"
 #include "resources/types/systemd/steps/steps.h"

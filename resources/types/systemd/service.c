@@ -30,6 +30,7 @@ static const struct field {
     {"ControlGroup", "s", AT(control_group)},
     {"StandardInput", "s", AT(standard_input)},
     {"PAMName", "s", AT(pam_name)},
+    {"KillMode", "s", AT(kill_mode)},
     {"DropInPaths", "as", AT(drop_in_paths)},
     {"ConsistsOf", "as", AT(consists_of)},
     {"Names", "as", AT(names)},

@@ -30,7 +30,7 @@ struct service_condition {
 struct service {
     const char *id; /* The unit's real name, even if it was looked up by an alias. */
     const char *load_state, *active_state, *sub_state, *unit_file_state, *result, *freezer_state;
-    const char *type, *slice, *control_group, *standard_input, *pam_name, *restart;
+    const char *type, *slice, *control_group, *standard_input, *pam_name, *kill_mode, *restart;
     const char **names, **before, **after, **drop_in_paths, **consists_of;
     const char **required, **binds_to, **wants, **upholds, **part_of; /* `required` is Requires=. */
     const char **triggered_by, **wanted_by, **required_by, **bound_by, **upheld_by;

@@ -37,7 +37,7 @@ ExecStart=
 ExecStart=/bin/sh -c 'look %N start; sleep 1000 &'
 """
 UNITS = {"root": "", "forking": FORKING, "sandboxed": "User=nobody\n" + SANDBOX,
-         "dynamic": "DynamicUser=yes\n" + SANDBOX}
+         "dynamic": "DynamicUser=yes\n" + SANDBOX, "sparing": "KillMode=process\n"}
 TYPES = {"process": ["process", "User=nobody", "CommandLine=look process start; exec sleep 1000",
                      "StopCommand=look process stop; kill $HOLDFAST_PID"],
          "script": ["script", "ScriptFilepath=/usr/lib/ocf/resource.d/test/named"],
@@ -81,8 +81,16 @@ def test_all_commands_of_a_service_see_its_name(node, name):
         assert node.sh("cat /srv/seen/node") == "n1"
 
 
+def test_init_does_not_take_the_pam_service_for_the_units_own(node):
+    node.write("/etc/systemd/system/known.service", UNIT)
+    create(node, "known", "systemd:known")
+    node.holdfast("resource", "online", "known", "--wait")
+    said = node.machine.try_run("holdfast", "init", "known", "--watch", "0")
+    assert "gknown" in said.stdout + said.stderr, said
+
+
 def test_a_user_that_a_unit_gets_later_is_not_overridden(node):
-    unit = "[Service]\nType=exec\nExecStart=/bin/sleep 4711\n"
+    unit = "[Service]\nType=exec\nKillMode=none\nExecStart=/bin/sleep 4711\n"
     create(node, "later", "systemd:later")
     for user, setting in [("root", ""), ("nobody", "User=nobody\n")]:
         node.write("/etc/systemd/system/later.service", unit + setting)
