@@ -327,17 +327,23 @@ enum fstab_entry path_lookup_fstab(struct path_lookup *l, const char *mount_poin
     return FSTAB_NONE;
 }
 
-/* Opening a device can have an effect, and a user may replace the file at any moment. So the file
- * is first pinned without being opened, then checked, and then opened through its descriptor. */
+int path_pin(const char *path)
+{
+    struct open_how how = {.flags = O_PATH | O_CLOEXEC | O_NOFOLLOW,
+                           .resolve = RESOLVE_NO_SYMLINKS};
+    int pinned = (int)syscall(SYS_openat2, AT_FDCWD, path, &how, sizeof how);
+
+    if (pinned < 0 && (errno == ENOSYS || errno == EPERM)) /* A container may forbid the call. */
+        return open(path, (int)how.flags);
+    return pinned;
+}
+
 int found_path_open(const struct found_path *f)
 {
-    struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS};
-    int pinned = (int)syscall(SYS_openat2, AT_FDCWD, f->path, &how, sizeof how), fd = -1;
+    int pinned = path_pin(f->path), fd = -1;
     char again[40];
     struct stat s;
 
-    if (pinned < 0 && (errno == ENOSYS || errno == EPERM)) /* A container may forbid the call. */
-        pinned = open(f->path, O_PATH | O_CLOEXEC | O_NOFOLLOW);
     if (pinned < 0)
         return -1;
     snprintf(again, sizeof again, "/proc/self/fd/%d", pinned);

@@ -59,6 +59,10 @@ const struct found_path *path_lookup_trail(struct path_lookup *l, const char *pa
                                            struct link_trail *trail);
 enum fstab_entry path_lookup_fstab(struct path_lookup *l, const char *mount_point);
 
+/* Get an O_PATH descriptor of `path`, or -1 and errno. No link is followed: one on the way gives
+ * ELOOP. Opening a device can have an effect, and a user may replace a file at any moment. So pin
+ * a file first, then check its type, and then open it through /proc/self/fd. */
+int path_pin(const char *path);
 /* Open a regular file or directory for reading, without changing its access time where that is
  * permitted. Returns -1 if something else has taken its place since the lookup. */
 int found_path_open(const struct found_path *f);

@@ -71,6 +71,7 @@ struct data_watch *data_watch_open(const char *const *cgroups, unsigned count,
             w,
             {.cgroups = {arena_strdup(&w->arena, cgroups[w->count])}, .count = 1},
             {.mounts = &w->mounts,
+             .events = &w->events,
              .on_place = pass_on_place,
              .data = c,
              .ready_ms = clock_slewed_ms()}};

@@ -140,6 +140,19 @@ void file_events_set_mounts(struct file_events *f, const struct value *points)
     }
 }
 
+bool file_events_cover(const struct file_events *f, const struct mount_table *mounts,
+                       const struct mount_entry *m)
+{
+    for (unsigned i = 0; i <= f->mount_count; i++) {
+        const struct mount_entry *marked =
+            mount_table_at(mounts, i < f->mount_count ? f->mounts[i].point : "/");
+
+        if (marked != nullptr && marked->device == m->device)
+            return true;
+    }
+    return false;
+}
+
 /* Open the mount point only for a moment: an open directory would make an unmount fail. */
 static char *resolve_handle(struct file_events *f, const char *point, const fsid_t *id,
                             struct file_handle *handle)

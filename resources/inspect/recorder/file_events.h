@@ -35,6 +35,9 @@ struct file_events {
 
 /* Set the mount points through which handles are resolved. `points` is an array of strings. */
 void file_events_set_mounts(struct file_events *f, const struct value *points);
+/* Return whether the file system of `m` is that of the root, or of one of those mount points. */
+bool file_events_cover(const struct file_events *f, const struct mount_table *mounts,
+                       const struct mount_entry *m);
 /* Replace the batch by the next events. Events of one group keep their order. */
 void file_events_read(struct file_events *f, const int groups[GROUP_COUNT]);
 /* Get the path of an event of the batch, valid as long as that; NULL if its directory is gone. */

@@ -27,8 +27,8 @@ struct tally {
     char path[];
 };
 
-/* Kernels before 6.0 apply a directory's ignore mask to its files only if the directory's own mask
- * asks for their events. */
+/* With FAN_MARK_IGNORED_MASK, every kernel applies a directory's ignore mask to its files only if
+ * the directory's own mask asks for their events. */
 static bool change_mark(const struct mutes *m, const struct tally *t, unsigned verb)
 {
     int group = m->sources->groups[SOURCE_WRITES][t->group];

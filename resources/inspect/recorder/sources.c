@@ -191,14 +191,6 @@ static bool is_worth_marking(const struct mount_table *mounts, const struct moun
            path_is_on_local_mounts(mounts, m->point);
 }
 
-bool mount_is_watched(const struct mount_table *mounts, const struct mount_entry *m)
-{
-    for (const struct mount_entry *e = mounts->entries; e < mounts->entries + mounts->count; e++)
-        if (e->device == m->device && (strcmp(e->point, "/") == 0 || is_worth_marking(mounts, e)))
-            return true;
-    return false;
-}
-
 uint64_t source_events(enum source_purpose purpose, enum source_group group)
 {
     bool has_names = group == GROUP_OF_HANDLES;

@@ -57,8 +57,6 @@ bool record_sources_turn_on(const struct record_sources *s, enum source_purpose 
                             struct value *ret_points);
 void record_sources_turn_off_opens(const struct record_sources *s);
 
-/* Return whether record_sources_turn_on() covers the file system of `m`. */
-bool mount_is_watched(const struct mount_table *mounts, const struct mount_entry *m);
 /* Get the events that a group reports, as a mask of fanotify. */
 uint64_t source_events(enum source_purpose purpose, enum source_group group);
 

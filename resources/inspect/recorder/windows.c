@@ -328,7 +328,7 @@ static void check_is_watched(struct round *round, const char *path)
     const struct mount_table *t = &round->recording->mounts;
     const struct mount_entry *m = mount_table_containing(t, path);
 
-    if (m == NULL || m->role != MOUNT_FOREIGN || mount_is_watched(t, m))
+    if (m == NULL || m->role != MOUNT_FOREIGN || file_events_cover(&round->recording->events, t, m))
         return;
     notes_set_gap(&round->service->notes,
                   arena_printf(&round->arena,

@@ -38,8 +38,8 @@ static void print_place(const char *path, bool has_data, void *data)
 
 void writes_begin(struct recording *r, struct service *s, const struct value *message)
 {
-    s->written =
-        (struct written_data){.mounts = &r->mounts, .on_place = print_place, .data = &s->id};
+    s->written = (struct written_data){
+        .mounts = &r->mounts, .events = &r->events, .on_place = print_place, .data = &s->id};
     VALUE_EACH (path, value_get_array(message, "places"))
         written_data_inherit(&s->written, path->str);
     s->written.is_guest = s->kind == SERVICE_GUEST;
@@ -95,7 +95,8 @@ static bool container_is_mounted_by(struct recording *r, char *cgroup, const cha
                                     struct arena *a)
 {
     [[gnu::cleanup(bytes_release)]] struct bytes pids = BYTES_INIT;
-    [[gnu::cleanup(written_data_release)]] struct written_data probe = {.mounts = &r->mounts};
+    [[gnu::cleanup(written_data_release)]] struct written_data probe = {.mounts = &r->mounts,
+                                                                        .events = &r->events};
 
     for (const struct service *s = r->by_id; s != nullptr; s = s->by_id.next)
         if (units_contain(&s->units, cgroup) || units_contain(&s->containers, cgroup))

@@ -14,8 +14,10 @@
 #include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "resources/inspect/path_lookup.h"
 #include "resources/inspect/places.h"
 #include "resources/inspect/process_mounts.h"
+#include "resources/inspect/recorder/file_events.h"
 #include "resources/inspect/recorder/open_files.h"
 #include "resources/inspect/recorder/sources.h"
 #include "resources/inspect/start_record.h"
@@ -81,7 +83,7 @@ static bool must_not_touch(const struct written_data *w, const char *path)
 static bool is_text(const char *path)
 {
     char start[256];
-    int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_NOATIME | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOATIME | O_CLOEXEC);
     ssize_t len = fd >= 0 ? read(fd, start, sizeof start) : -1;
 
     if (fd >= 0)
@@ -89,12 +91,21 @@ static bool is_text(const char *path)
     return len <= 0 || memchr(start, '\0', (size_t)len) == nullptr;
 }
 
+static bool exists(const char *path)
+{
+    int pinned = path_pin(path);
+
+    if (pinned >= 0)
+        close(pinned);
+    return pinned >= 0;
+}
+
 /* The Cache Directory Tagging Specification has the first name; a proxy's index has the second. */
 static bool is_in_tagged_cache(const char *path, struct arena *a)
 {
     while (!place_is_standard_directory(path = path_parent(path, a)))
-        if (access(arena_printf(a, "%s/CACHEDIR.TAG", path), F_OK) == 0 ||
-            access(arena_printf(a, "%s/swap.state", path), F_OK) == 0)
+        if (exists(arena_printf(a, "%s/CACHEDIR.TAG", path)) ||
+            exists(arena_printf(a, "%s/swap.state", path)))
             return true;
     return false;
 }
@@ -116,11 +127,13 @@ struct search {
     bool is_incomplete; /* A limit or an error has kept it from some files. */
 };
 
-static bool is_data_file(const struct search *s, const char *path, const struct stat *status)
+static bool is_data_file(const struct search *s, const char *path, const char *pinned_path,
+                         const struct stat *status)
 {
     return S_ISREG(status->st_mode) && status->st_size > 0 &&
            has_changed_since(status, s->since_ms) &&
-           !(place_may_be_text_log(path) && is_text(path)) && !is_in_tagged_cache(path, s->a);
+           !(place_may_be_text_log(path) && is_text(pinned_path)) &&
+           !is_in_tagged_cache(path, s->a);
 }
 
 /* Get `path` if it is a data file, or one at most `depth` levels below it; null: none was found. */
@@ -131,17 +144,22 @@ static const char *find_data(struct search *s, const char *path, unsigned depth)
 
     if (is_out_of_scope(s->w, path) || must_not_touch(s->w, path) || place_is_expendable(path))
         return nullptr;
-    if (lstat(path, &status) != 0) {
+    int pinned = path_pin(path);
+
+    if (pinned < 0) {
         s->is_incomplete |= errno != ENOENT;
         return nullptr;
     }
-    if (!S_ISDIR(status.st_mode))
-        return is_data_file(s, path, &status) ? path : nullptr;
-    DIR *dir = depth > 0 ? opendir(path) : nullptr;
+    const char *pinned_path = arena_printf(s->a, "/proc/self/fd/%d", pinned);
+    bool is_file = fstat(pinned, &status) == 0 && !S_ISDIR(status.st_mode);
+    DIR *dir = !is_file && depth > 0 ? opendir(pinned_path) : nullptr;
 
-    s->is_incomplete |= dir == nullptr;
+    if (is_file && is_data_file(s, path, pinned_path, &status))
+        found = path;
+    close(pinned);
+    s->is_incomplete |= !is_file && dir == nullptr;
     if (dir == nullptr)
-        return nullptr;
+        return found;
     for (const struct dirent *e;
          found == nullptr && (e = readdir(dir)) != nullptr && ++s->entries < ENTRIES_MAX;)
         if (!name_is_in_list(e->d_name, ". .."))
@@ -293,7 +311,7 @@ static void judge_suspect(struct written_data *w, struct suspect *s, struct aren
 
     if (file != nullptr) {
         note_data_file(w, file, search.since_ms, a);
-    } else if (s->depth == 0 && access(s->path, F_OK) != 0) {
+    } else if (s->depth == 0 && !exists(s->path)) {
         follow_rename(w, s, a);
         s->until_ms = 0;
     }
@@ -438,7 +456,7 @@ void written_data_visit(struct written_data *w, const struct bytes *pids, bool w
     for (size_t i = 0; i < MIN(pids_count(pids), PROCESSES_MAX); i++)
         visit_process(w, pids_get(pids, i), with_files);
     for (const struct service_volume *v = w->volumes; v != nullptr; v = v->next)
-        if (!mount_is_watched(w->mounts, mount_table_containing(w->mounts, v->path)))
+        if (!file_events_cover(w->events, w->mounts, mount_table_containing(w->mounts, v->path)))
             add_suspect(w, v->path, (struct suspect){.depth = SEARCH_DEPTH});
 }
 

@@ -19,10 +19,11 @@ struct service_volume {
     struct service_volume *next;
 };
 
-/* A zeroed struct with the first three members is valid. The caller sets the public ones. */
+/* A zeroed struct with the first four members is valid. The caller sets the public ones. */
 struct written_data {
     /* The node's mounts. Those with a role other than MOUNT_FOREIGN are the cluster's storage. */
     const struct mount_table *mounts;
+    const struct file_events *events; /* Tells which file systems cause events. */
     /* A place has got data, or has lost it all. One place may lie within another. */
     void (*on_place)(const char *path, bool has_data, void *data);
     void *data;

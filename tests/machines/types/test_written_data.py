@@ -158,6 +158,15 @@ def test_a_place_is_withdrawn_when_it_is_emptied(node, disk):
     app.stop()
 
 
+def test_no_link_on_the_way_to_a_file_is_followed(node):
+    app = Service(node, "/srv")
+    app.run("mkdir -p uploads/2027; echo x >uploads/2027/a")
+    app.wait_for_places("uploads")
+    node.sh(f"cd {app.top}; mv uploads/2027 foreign; ln -s ../foreign uploads/2027")
+    app.wait_for_places()
+    app.stop()
+
+
 def test_a_stop_is_reported_only_after_the_last_writes(node):
     app = Service(node, "/srv")
     app.run("mkdir saved")
