@@ -190,6 +190,7 @@ def test_the_packages_are_sound(tmp_path: pathlib.Path) -> None:
     assert "./usr/lib/python3/dist-packages/holdfast/py.typed" in run("dpkg-deb", "-c", debs[4])
     assert "./usr/share/holdfast/manual/search.html" in run("dpkg-deb", "-c", debs[1])
     assert "./usr/lib/holdfast/sealed/rules-7.so" in run("dpkg-deb", "-c", debs[1])
+    assert "./usr/lib/holdfast/pam_holdfast.so" in run("dpkg-deb", "-c", debs[1])
     assert "python3/" not in run("dpkg-deb", "-c", debs[1])
     depends = run("dpkg-deb", "-f", debs[1], "Depends")
     assert re.search(r"libraft0 \(>= 0\.22\.1", depends)
