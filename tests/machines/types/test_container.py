@@ -7,6 +7,7 @@ import shlex
 
 import engines
 import pytest
+from disks import shared_disk
 from engines import IMAGE, Engine
 from hosts import cluster, wait_for
 from paths import TOP
@@ -378,20 +379,21 @@ def test_the_anonymous_volume_of_an_older_container_is_reused(engine, is_on_anot
 
 @pytest.mark.skipif(bool(engines.why_not("podman")), reason=engines.why_not("podman"))
 def test_data_in_a_local_volume_keeps_the_group_on_its_node():
-    script = "while :; do date >>/data/orders; sleep 0.2; done"
-    with cluster(2) as nodes:
-        both = [Engine(node, "podman") for node in nodes]
-        for engine in both:
-            create_volume(engine, "orders")
-        for box in [Box(both[0], "StopTimeout=0", script=script, Volumes={"/data": {}}),
-                    Box(both[0], "StopTimeout=0", "Volumes=orders:/data", script=script)]:
-            group = f"g{box.name}"
-            box.node.holdfast("group", "online", group, "--wait")
-            wait_for(lambda: box.node.ask("resource", "show", box.name).get("data_places"),
-                     "its data is found")
-            (other,) = {"n1", "n2"} - {box.node.ask("group", "show", group)["owner"]}
-            refused = box.node.machine.try_run("holdfast", "group", "move", group, "--to", other)
-            assert refused.returncode != 0 and "has data in" in refused.stderr, refused
+    """The engine's directory moves to a disk, since nothing in a tmpfs counts as data."""
+    script = "httpd; while :; do echo x >/named/a; echo x >/unmapped/a; sleep 0.2; done"
+    with cluster(2) as (n1, n2), shared_disk([n1.machine], megabytes=32):
+        engine = Engine(n1, "podman")
+        create_volume(Engine(n2, "podman"), "orders")
+        n1.sh("""systemctl stop podman; mount /dev/sdx /mnt; cp -a /var/lib/containers/. /mnt
+            umount /mnt; umount -R /var/lib/containers; mount /dev/sdx /var/lib/containers
+            systemctl start podman""")
+        create_volume(engine, "orders")
+        box = Box(engine, "Volumes=orders:/named", script=script, Volumes={"/unmapped": {}})
+        n1.holdfast("group", "online", f"g{box.name}", "--node", "n1", "--wait")
+        wait_for(lambda: n1.ask("resource", "show", box.name).get("data_places"),
+                 "both volumes are found", until=lambda places: len(places) == 2)
+        refused = n1.machine.try_run("holdfast", "group", "move", f"g{box.name}", "--to", "n2")
+        assert refused.returncode != 0 and "has data in" in refused.stderr, refused
 
 
 @pytest.mark.parametrize("network", ["host", "none"])
