@@ -80,7 +80,7 @@ static const struct mount_entry *add_path(struct service_use *u, const char *pat
     const struct mount_entry *m = mount_table_containing(&u->mounts, path);
 
     if (m != nullptr && m->role == MOUNT_HELD)
-        service_use_add_reason(u, arena_printf(u->arena, "its start has mounted %s", m->source));
+        service_use_add_reason(u, arena_printf(u->arena, SERVICE_HAS_MOUNTED "%s", m->source));
     if (!is_shared(m) || u->flags != 0)
         return m;
     const char *why = arena_printf(u->arena, USES_MOUNT "%s%s", m->point, u->source);

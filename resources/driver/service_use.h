@@ -11,6 +11,9 @@
 
 #include "resources/guardian/cleanup/mount_table.h"
 
+/* The reason for the guard of a service that mounts its own disk. The device follows. */
+#define SERVICE_HAS_MOUNTED "its start has mounted "
+
 #define ENGINE_CLIENTS "docker docker-compose podman podman-compose nerdctl"
 
 struct service_use {

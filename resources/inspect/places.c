@@ -47,13 +47,13 @@ static bool has_suffix(const char *path, const char *suffixes)
     return path_suffix(path)[0] != '\0' && name_is_in_list(path_suffix(path), suffixes);
 }
 
-/* Source trees have directories such as log/ and cache/ too, so a file of code is in none. */
+static const char disposable_directories[] = ".cache cache caches tmp temp";
+
 static bool has_component(const char *path, const char *names)
 {
     char name[16];
 
-    if (place_is_packaged(path) || path_is_within(path, "/etc") ||
-        has_suffix(path, "class cjs jar js json lua mjs php pl pm py rb sh so"))
+    if (place_is_packaged(path) || path_is_within(path, "/etc"))
         return false;
     for (size_t len; *path == '/'; path += len + 1) {
         len = strcspn(path + 1, "/");
@@ -65,6 +65,13 @@ static bool has_component(const char *path, const char *names)
             return true;
     }
     return false;
+}
+
+/* Source trees have directories such as log/ and cache/ too. So code in them is a log or a cache
+ * only if the service has written it. */
+static bool may_be_code(const char *path)
+{
+    return has_suffix(path, "class cjs jar js json lua mjs php pl pm py rb sh so");
 }
 
 bool place_is_runtime_interface(const char *path)
@@ -104,7 +111,7 @@ bool place_is_disposable(const char *path)
 
     return is_within(path, places, COUNT(places)) || has_suffix(path, "cache jsa tmp temp swp") ||
            strstr(path, "/.cache/") != NULL || strstr(path, "/__pycache__") != NULL ||
-           has_component(path, ".cache cache caches tmp temp");
+           (!may_be_code(path) && has_component(path, disposable_directories));
 }
 
 bool place_is_state(const char *path)
@@ -173,9 +180,10 @@ bool place_is_expendable(const char *path)
     static const char *const names[] = {
         "*drift",    "*drift[.-]*", "*.nts",       "*[._-]seed", "prng_*", ".rnd",  "root.key*",
         "*cache.db", "*[_-]cache",  "netdb.state", "xfrd.state", "nsd.db", "vgc.*", "*-shm"};
-    static const char *const directories[] = {"*/.config/*", "*/_.vsm_*"};
+    static const char *const directories[] = {"*/.config/*", "*/_.vsm_*", "*/dovecot/instances"};
 
     return place_is_disposable(path) || place_is_process_marker(path) || place_is_library(path) ||
+           has_component(path, disposable_directories) ||
            has_suffix(path, "cf cfg cnf conf config env ini part pyc") ||
            matches_any(path_name(path), names, COUNT(names)) ||
            matches_any(path, directories, COUNT(directories)) ||
@@ -201,7 +209,7 @@ bool place_is_log(const char *path)
     return path_is_within(path, "/var/log") || has_suffix(path, "log out err stdout stderr") ||
            (!place_is_packaged(path) &&
             (fnmatch("*.log[.-][0-9]*", name, 0) == 0 || fnmatch("*[_-]log", name, 0) == 0)) ||
-           has_component(path, "log logs");
+           (!may_be_code(path) && has_component(path, "log logs"));
 }
 
 bool place_is_process_marker(const char *path)

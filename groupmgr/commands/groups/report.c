@@ -314,7 +314,8 @@ static void report_data_place(struct cluster *c, struct resource_record *r,
         !data_place_is_news(&r->resource, &place))
         return;
     data_places_add(c, r, &place);
-    resource_note_text(c, r, CAUSE_DATA_FOUND, place.path);
+    if (place.kind != DATA_ON_GROUP_MOUNT)
+        resource_note_text(c, r, CAUSE_DATA_FOUND, place.path);
 }
 
 static void report_data_gone(struct cluster *c, struct resource_record *r, const char *path)

@@ -52,10 +52,12 @@ static bool directory_covers(const char *directory, const char *path)
     return strncmp(path, directory, len) == 0 && (path[len] == '\0' || path[len] == '/');
 }
 
-static bool list_covers(const struct strings *directories, const char *path)
+static bool is_accepted(const struct resource *r, const struct data_place *p)
 {
+    const struct strings *directories = &resource_definition(r)->may_differ;
+
     for (size_t at = 0; at < directories->len; at += strlen(directories->text + at) + 1)
-        if (directory_covers(directories->text + at, path))
+        if (directory_covers(directories->text + at, p->path))
             return true;
     return false;
 }
@@ -89,26 +91,33 @@ static bool has_scratch_volumes(const struct resource *r)
 
 static bool place_counts(const struct resource *r, const struct data_place *p)
 {
-    const struct resource *definition = resource_definition(r);
+    bool needs_name = p->kind == DATA_NAMED_ON_MOUNT || resource_mount_point(r) != nullptr;
     bool is_on_each_node = group_is_set(group_definition(r->group)) || resource_is_promotion(r) ||
                            has_scratch_volumes(r);
 
     if ((p->kind == DATA_ON_OWN_DISK && is_on_each_node) ||
-        (p->kind == DATA_NAMED_ON_MOUNT && !is_named_by_property(r, p->path)))
+        (needs_name && !is_named_by_property(r, p->path)))
         return false;
-    return !list_covers(&definition->may_differ, p->path) &&
-           !list_covers(&definition->may_be_missing, p->path) &&
-           !is_on_storage_of_group(r->group, p->path);
+    return !is_accepted(r, p) &&
+           (p->kind == DATA_ON_GROUP_MOUNT || !is_on_storage_of_group(r->group, p->path));
 }
 
-const struct data_place *resource_next_data_place(const struct resource *r,
-                                                  const struct data_place *after)
+const struct data_place *resource_next_stored_place(const struct resource *r,
+                                                    const struct data_place *after)
 {
     const struct resource_data *d = resource_record(r)->data;
 
     if (d == nullptr)
         return nullptr;
-    for (auto p = after != nullptr ? after + 1 : d->places; p < d->places + d->count; p++)
+    const struct data_place *p = after != nullptr ? after + 1 : d->places;
+
+    return p < d->places + d->count ? p : nullptr;
+}
+
+const struct data_place *resource_next_data_place(const struct resource *r,
+                                                  const struct data_place *after)
+{
+    for (auto p = after; (p = resource_next_stored_place(r, p)) != nullptr;)
         if (place_counts(r, p))
             return p;
     return nullptr;
@@ -247,9 +256,23 @@ void data_places_forget_path(struct cluster *c, struct resource_record *r, const
 {
     for (unsigned i = r->data != nullptr ? r->data->count : 0; i-- > 0;)
         if (r->data->places[i].kind == DATA_ON_OWN_DISK &&
-            (path == nullptr || strcmp(r->data->places[i].path, path) == 0))
+            strcmp(r->data->places[i].path, path) == 0)
             remove_place(r, i);
     digest_touch(c, &r->tracked);
+}
+
+/* An accepted place stays while there is room. The next run may have it on any partition. */
+static void forget_places_that_do_not_count(struct resource_record *r)
+{
+    for (unsigned i = r->data->count; i-- > 0;) {
+        struct data_place *p = &r->data->places[i];
+
+        if (p->kind == DATA_ON_OWN_DISK && is_accepted(&r->resource, p) &&
+            r->data->count < DATA_PLACES_MAX)
+            strcpy(p->mount_point, "/");
+        else if (!place_counts(&r->resource, p))
+            remove_place(r, i);
+    }
 }
 
 void data_places_on_online(struct resource_record *r)
@@ -258,15 +281,15 @@ void data_places_on_online(struct resource_record *r)
         return;
     free(r->data->former_node);
     r->data->former_node = nullptr;
-    for (unsigned i = r->data->count; i-- > 0;)
-        if (!place_counts(&r->resource, &r->data->places[i]))
-            remove_place(r, i);
+    forget_places_that_do_not_count(r);
 }
 
 /* The owner has run the resource, so its data is the data that counts from now on. */
 void data_places_add(struct cluster *c, struct resource_record *r, const struct data_place *place)
 {
     data_places_on_online(r);
+    if (place->kind == DATA_ON_OWN_DISK)
+        data_places_forget_path(c, r, place->path);
     append_place(r, place);
     digest_touch(c, &r->tracked);
 }
@@ -277,7 +300,8 @@ void data_places_follow_owner(struct cluster *c, struct resource_record *r, cons
         node_has_own_disk_of(next, &r->resource))
         return;
     INVARIANT(resource_data_missing_on(&r->resource, next).resource == nullptr);
-    data_places_forget_path(c, r, nullptr);
+    forget_places_that_do_not_count(r);
+    digest_touch(c, &r->tracked);
 }
 
 void data_places_lose_node(struct cluster *c, const struct node_record *n)

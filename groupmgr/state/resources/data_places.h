@@ -2,11 +2,12 @@
  *
  * Invariant: a resource starts only where its data is. Data on a node's own disk *pins* its group:
  * only that node can run the group, or a node with the same root directory on the same machine.
- * Before each start, the owner checks the mount of each place (node/services/executor/data.c).
+ * At each start, the owner checks the mount of each place (node/services/executor/data.c).
  *
- * A place does not *count* if the resource's MayDiffer or MayBeMissing covers it, or if it lies on
- * a file system of the group or of a same-node provider. It is forgotten when the resource comes
- * online in spite of it, or when its data is gone. Copies and promotions pin nothing.
+ * A place does not *count* if the resource's MayDiffer covers it, or if a file system of the group
+ * or of a same-node provider has taken its directory. It is forgotten when the resource moves or
+ * comes online in spite of it, or when its data is gone. But an accepted place on an own disk
+ * follows the resource, and counts again without the acceptance. Copies and promotions pin nothing.
  *
  * A place names no node. Data on an own disk is on the group's owner, since the group cannot leave
  * it, unless that node was evicted or replaced. */
@@ -25,6 +26,7 @@ enum data_kind : uint32_t {
     DATA_ON_OWN_DISK,
     DATA_ON_MOUNT,       /* The service writes to a mount that other nodes can have, too. */
     DATA_NAMED_ON_MOUNT, /* A property names the path. It counts only as long as one does. */
+    DATA_ON_GROUP_MOUNT, /* The mount appears with a start of the group, and so moves with it. */
     DATA_KIND_COUNT
 };
 
@@ -43,7 +45,9 @@ char *data_place_format(const struct data_place *place);
 [[nodiscard]] bool data_place_parse(uint32_t code, const char *text, struct data_place *ret);
 /* Return whether a report of `place` would add it to the places of `r`. */
 bool data_place_is_news(const struct resource *r, const struct data_place *place);
-/* Iterate over the places of `r` that count. Begin with null; null is the end. */
+/* Iterate over all places of `r`, or over those that count. Begin with null; null is the end. */
+const struct data_place *resource_next_stored_place(const struct resource *r,
+                                                    const struct data_place *after);
 const struct data_place *resource_next_data_place(const struct resource *r,
                                                   const struct data_place *after);
 
@@ -73,7 +77,7 @@ uint32_t refuse_pinned(struct reply *reply, struct data_pin pin);
 
 /* Add a copy of `place`, for which data_place_is_news() is true. */
 void data_places_add(struct cluster *c, struct resource_record *r, const struct data_place *place);
-/* Forget the places of `r` on an own disk that have this `path`; null: all of them. */
+/* Forget the places of `r` on an own disk that have this `path`. */
 void data_places_forget_path(struct cluster *c, struct resource_record *r, const char *path);
 /* Call this before `r` comes to the owner `next`. */
 void data_places_follow_owner(struct cluster *c, struct resource_record *r,

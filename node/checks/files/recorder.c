@@ -188,11 +188,10 @@ static struct recorded *add(struct recorder *recorder, const struct resource *r,
         e->mount_point[--len] = '\0';
     if (kind == SERVICE_PROCESS)
         copy_environment_files(r, &e->defines);
-    for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;)
+    for (const struct data_place *p = nullptr; (p = resource_next_stored_place(r, p)) != nullptr;)
         if (p->kind == DATA_ON_OWN_DISK)
             bytes_append(&e->places, p->path, strlen(p->path) + 1);
     copy_paths(&resource_definition(r)->may_differ, &e->accepted);
-    copy_paths(&resource_definition(r)->may_be_missing, &e->accepted);
     if (kind != SERVICE_UNOBSERVED) {
         recorder->service_count++;
         recorder_link_set_needed(recorder->link, true);

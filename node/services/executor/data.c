@@ -5,12 +5,16 @@
 
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
+#include "base/mount_options.h"
+#include "groupmgr/state/nodes/networks.h"
 #include "groupmgr/state/placement/groups_together.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/services/executor/executor_private.h"
 #include "node/services/executor/mounts.h"
+#include "resources/driver/service_use.h"
+#include "resources/inspect/places.h"
 #include "resources/schema/types.h"
 
 constexpr unsigned NOTES_MAX = 32;
@@ -94,32 +98,52 @@ static bool has_mount_of(const struct executor *x, const struct data_place *p)
         return true;
     if (strcmp(m.point, p->mount_point) != 0)
         return false;
+    if (p->kind == DATA_ON_GROUP_MOUNT) /* The group's definition says what is mounted. */
+        return true;
     return wanted != nullptr && found != nullptr ? is_same_export(wanted, found)
                                                  : strcmp(m.type, p->type) == 0;
 }
 
 static const struct data_place *find_unmounted_place(const struct executor *x,
-                                                     const struct resource *r)
+                                                     const struct resource *r, bool has_started)
 {
     for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;)
-        if (!has_mount_of(x, p))
+        if ((has_started || p->kind != DATA_ON_GROUP_MOUNT) && !has_mount_of(x, p))
             return p;
     return nullptr;
 }
 
-char *executor_explain_missing_storage(const struct executor *x, const struct resource *r)
+char *executor_explain_missing_storage(const struct executor *x, const struct resource *r,
+                                       bool has_started)
 {
-    const struct data_place *p = find_unmounted_place(x, r);
+    if (has_started && resource_record(r)->data != nullptr)
+        mounts_refresh(x->mounts);
+    const struct data_place *p = find_unmounted_place(x, r, has_started);
 
     if (p == nullptr)
         return nullptr;
-    return xasprintf(
-        "not started: its data is on %s (%s), which is not mounted at %s on this node. "
-        "Mount it, or accept a start without that data with MayDiffer+=%s",
-        p->source, p->type, p->mount_point, shell_path(p->path).text);
+    return xasprintf("%s: its data is on %s (%s), which is not mounted at %s on this node. "
+                     "Mount it, or accept a start without that data with MayDiffer+=%s",
+                     has_started ? "stopped again" : "not started", p->source, p->type,
+                     p->mount_point, shell_path(p->path).text);
 }
 
 /* ------------------------------------------------------------------ notes */
+
+/* A daemon that has begun since the start knows the mount only from the reason of the guard. */
+static bool start_has_mounted(const struct executor *x, const struct resource *r,
+                              const struct mount *m)
+{
+    const struct local *l = executor_local(x, r->id);
+
+    if (l == nullptr)
+        return false;
+    if (l->check.operation == 0)
+        return l->guard_why != nullptr && text_starts_with(l->guard_why, SERVICE_HAS_MOUNTED) &&
+               strcmp(l->guard_why + strlen(SERVICE_HAS_MOUNTED), m->source) == 0;
+    return l->check.operation <= m->seen_index &&
+           (r->state == RESOURCE_ONLINE ? m->seen_index < r->why.index : local_runs(l));
+}
 
 /* Return whether the mount has appeared during the start of a resource of `g` or of a same-node
  * provider. Such a mount moves with the group, whatever type has made it. */
@@ -127,16 +151,21 @@ static bool is_made_by_group(const struct executor *x, const struct group *g, co
 {
     const struct groups_together all = find_groups_together(g);
 
-    for (unsigned i = 0; i < all.count && m->seen_index != 0; i++) {
-        for (unsigned k = 0; k < all.items[i]->resource_count; k++) {
-            const struct resource *r = all.items[i]->resources[k];
-            const struct local *l = executor_local(x, r->id);
-
-            if (l != nullptr && l->check.operation != 0 && l->check.operation <= m->seen_index &&
-                (r->state == RESOURCE_ONLINE ? m->seen_index < r->why.index : local_runs(l)))
+    for (unsigned i = 0; i < all.count; i++)
+        for (unsigned k = 0; k < all.items[i]->resource_count; k++)
+            if (start_has_mounted(x, all.items[i]->resources[k], m))
                 return true;
-        }
-    }
+    return false;
+}
+
+/* Such a mount may outlast its run, or be missing. Neither says anything new about the data. */
+static bool is_below_known_group_mount(const struct resource *r, const char *path,
+                                       const struct mount *m)
+{
+    for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;)
+        if (p->kind == DATA_ON_GROUP_MOUNT && path_is_within(path, p->mount_point))
+            return !path_is_within(m->point, p->mount_point) || m->storage == STORAGE_SHARED ||
+                   strcmp(m->source, p->source) == 0;
     return false;
 }
 
@@ -191,13 +220,16 @@ static void add_note(struct executor *x, const struct resource *r, const struct 
 static void note_path(struct executor *x, const struct resource *r, const char *path, bool is_named)
 {
     const struct mount m = mounts_find(x->mounts, path);
-    bool is_own = m.storage == STORAGE_OWN_DISK && !is_named;
+    enum data_kind kind = m.storage == STORAGE_SHARED ? DATA_ON_MOUNT : DATA_ON_OWN_DISK;
 
-    if (path[0] != '/' || (!is_own && m.storage != STORAGE_SHARED) ||
-        is_made_by_group(x, r->group, &m))
+    if (path[0] != '/' || m.storage == STORAGE_MEMORY || m.storage == STORAGE_AUTOMOUNT ||
+        is_below_known_group_mount(r, path, &m))
         return;
-    enum data_kind on_mount = is_named ? DATA_NAMED_ON_MOUNT : DATA_ON_MOUNT;
-    const struct data_place place = make_place(is_own ? DATA_ON_OWN_DISK : on_mount, path, &m);
+    if (is_made_by_group(x, r->group, &m))
+        kind = DATA_ON_GROUP_MOUNT;
+    if (is_named && kind != DATA_ON_MOUNT)
+        return;
+    const struct data_place place = make_place(is_named ? DATA_NAMED_ON_MOUNT : kind, path, &m);
 
     add_note(x, r, &place);
 }
@@ -210,7 +242,7 @@ bool executor_group_has_mounted(struct executor *x, uint64_t resource, const cha
         mounts_refresh(x->mounts);
     const struct mount m = mounts_find(x->mounts, point);
 
-    return r != nullptr && m.seen_index != 0 && is_made_by_group(x, r->group, &m);
+    return r != nullptr && is_made_by_group(x, r->group, &m);
 }
 
 void executor_note_data(struct executor *x, uint64_t resource, const char *directory)
@@ -238,7 +270,7 @@ void executor_forget_data(struct executor *x, uint64_t resource, const char *pat
 {
     const struct resource *r = cluster_resource(executor_state(x), resource);
 
-    if (r == nullptr || r->group->owner != x->self || find_unmounted_place(x, r) != nullptr)
+    if (r == nullptr || r->group->owner != x->self || find_unmounted_place(x, r, false) != nullptr)
         return;
     note_gone_path(x, r, path);
     executor_queue_pass(x, resource);
@@ -257,6 +289,16 @@ static void note_named_paths(struct executor *x, const struct resource *r)
              at += strlen(p->text + at) + 1)
             if (sscanf(p->text + at, "%255[^:]", path) == 1)
                 note_path(x, r, path, true);
+}
+
+/* What is written through a bind mount is data at its source. Nothing watches those writes. */
+static void note_source_of_bind(struct executor *x, const struct resource *r)
+{
+    const char *options = resource_text_property(r, "Options");
+    const char *source = resource_text_property(r, "Device");
+
+    if (resource_mount_point(r) != nullptr && list_has(options, "bind"))
+        note_path(x, r, source, list_has(options, "ro") || place_is_never_data(source));
 }
 
 /* The operator may have moved data from the own disk to storage that is mounted in its place. */
@@ -364,7 +406,7 @@ static void report_fitness_and_places(struct executor *x, const struct resource 
     if (self == nullptr || self->witness || self->state == NODE_DOWN ||
         self->incarnation != x->incarnation || group_is_set(r->group))
         return;
-    if (find_unmounted_place(x, r) != nullptr)
+    if (find_unmounted_place(x, r, false) != nullptr)
         fitness = FITNESS_LACKS_STORAGE;
     if (fitness != resource_fitness_on(r, self) || has_news(x, r, false))
         local_report(x, local_find_or_add(x, r->id), REPORT_FITNESS, fitness, nullptr, 0);
@@ -376,6 +418,7 @@ void executor_reconcile_data(struct executor *x, uint64_t id, const struct resou
 
     if (is_mine && r->state == RESOURCE_ONLINE) {
         note_named_paths(x, r);
+        note_source_of_bind(x, r);
         note_replaced_places(x, r);
     }
     struct observed *o = find_observed(x, id);

@@ -302,8 +302,10 @@ void executor_reconcile_data(struct executor *x, uint64_t id, const struct resou
 /* Queue the reports of changed data places of `l`, and leave room for `more` reports. */
 void executor_enqueue_data_places(struct executor *x, struct local *l, unsigned more);
 void executor_forget_notes(struct executor *x, uint64_t resource);
-/* Get why this node lacks the storage of `r`; NULL: it has all mounts. The caller frees it. */
-char *executor_explain_missing_storage(const struct executor *x, const struct resource *r);
+/* Get why this node lacks the storage of `r`; NULL: it has all mounts. The caller frees it. The
+ * mounts that come with the group are wanted only if `r` has started. */
+char *executor_explain_missing_storage(const struct executor *x, const struct resource *r,
+                                       bool has_started);
 /* Return whether `r` has data on this node's own disk that the cluster's level cannot store. */
 bool executor_would_pin_at_next_level(const struct executor *x, const struct resource *r);
 void executor_free_observed(struct executor *x);

@@ -105,9 +105,18 @@ static enum storage classify(const struct mount_table *t, const struct mount_ent
     if (strcmp(e->point, "/") == 0) /* Even a root on a file server is one node's own. */
         return STORAGE_OWN_DISK;
     /* Other nodes may have the same directory of a host bound into their containers. */
-    bool is_volume = mount_is_from_outside(t, e) && !place_is_standard_directory(e->point);
+    bool is_volume = mount_is_from_outside(t, e) && !place_is_standard_directory(e->point) &&
+                     strcmp(e->type, "btrfs") != 0; /* A subvolume looks the same. */
 
     return is_volume || mount_is_shared_storage(&writable) ? STORAGE_SHARED : STORAGE_OWN_DISK;
+}
+
+static bool is_automounted(const struct mount_table *t, const struct mount_entry *e)
+{
+    for (size_t i = 0; i < t->count; i++)
+        if (t->entries[i].id == e->parent)
+            return strcmp(t->entries[i].type, "autofs") == 0;
+    return false;
 }
 
 struct mount mounts_find(const struct mounts *m, const char *path)
@@ -117,5 +126,5 @@ struct mount mounts_find(const struct mounts *m, const char *path)
     if (e == nullptr)
         return (struct mount){"/", "none", "none", STORAGE_OWN_DISK, 0};
     return (struct mount){e->point, e->type, e->source, classify(&m->table, e),
-                          m->seen_indexes[e - m->table.entries]};
+                          is_automounted(&m->table, e) ? 0 : m->seen_indexes[e - m->table.entries]};
 }

@@ -21,7 +21,8 @@ enum storage {
 struct mount {
     const char *point, *type, *source;
     enum storage storage;
-    uint64_t seen_index; /* The replica's index when the mount appeared; 0: before mounts_open(). */
+    /* The replica's index when the mount appeared; 0: before mounts_open(), or by an automount. */
+    uint64_t seen_index;
 };
 
 /* `changed` is called after each mount and unmount. */

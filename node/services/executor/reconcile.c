@@ -153,7 +153,7 @@ static void begin_start_check(struct executor *x, struct local *l, const struct 
     l->check = (struct local_start_check){.operation = r->operation,
                                           .event = REPORT_CANNOT_ONLINE_HERE,
                                           .code = ERROR_BAD_NETPATH,
-                                          .refusal = executor_explain_missing_storage(x, r)};
+                                          .refusal = executor_explain_missing_storage(x, r, false)};
     if (l->check.refusal == nullptr && x->begin_start_check != nullptr)
         l->check.is_running = x->begin_start_check(r, x->start_check);
 }
@@ -288,6 +288,19 @@ static void report_disk_protection(struct executor *x, const struct resource *r)
                      r->operation);
 }
 
+/* Report that `r` has started, or fail it if the start has not brought the mounts of its data. */
+static void finish_start(struct executor *x, struct local *l, const struct resource *r)
+{
+    char *missing =
+        resource_is_being_probed(r) ? nullptr : executor_explain_missing_storage(x, r, true);
+
+    if (missing != nullptr)
+        monitor_fail_with(x->monitor, r->id, r->operation, missing);
+    else
+        local_report(x, l, REPORT_ONLINE, get_code_for_online_report(l, r), l->text, r->operation);
+    free(missing);
+}
+
 static void reconcile_online_pending(struct executor *x, struct local *l, const struct resource *r)
 {
     /* If the resource started without its saved state (of a VM, say), report that even if it has
@@ -323,7 +336,7 @@ static void reconcile_online_pending(struct executor *x, struct local *l, const 
     /* Report the resource's status text first, so that a caller waiting for Online sees it. */
     report_status_notice(x, l, r);
     if (l->state == MONITOR_ONLINE)
-        local_report(x, l, REPORT_ONLINE, get_code_for_online_report(l, r), l->text, r->operation);
+        finish_start(x, l, r);
     else if (!local_runs(l))
         local_report(x, l, classify_unrequested_stop(l), l->code, l->text, r->operation);
     else if (r->fail_requested)

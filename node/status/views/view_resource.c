@@ -124,6 +124,8 @@ static void view_data_places(const struct resource *r, struct sink *s)
 {
     sink_kv_array_begin(s, "data_places");
     for (const struct data_place *p = nullptr; (p = resource_next_data_place(r, p)) != nullptr;) {
+        if (p->kind == DATA_ON_GROUP_MOUNT)
+            continue;
         sink_map(s, 5);
         sink_kv_str(s, "path", p->path);
         sink_kv_str(s, "node", p->kind == DATA_ON_OWN_DISK ? resource_data_node_name(r) : nullptr);

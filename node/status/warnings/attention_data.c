@@ -1,7 +1,9 @@
 /* Warns of data on a node's own disk, which keeps its group on that node. */
 #include "base/format/shell_quote.h"
+#include "groupmgr/state/placement/groups_together.h"
 #include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/data_places.h"
+#include "groupmgr/state/resources/sets.h"
 #include "node/checks/check_results.h"
 #include "node/status/warnings/attention_private.h"
 
@@ -19,6 +21,17 @@ static bool data_keeps_group_on_owner(const struct cluster *c, const struct reso
             return true;
     }
     return false;
+}
+
+/* Get the topmost same-node provider of `g` that is on another node; null: there is none. */
+static const struct group *find_departed_provider(const struct group *g)
+{
+    const struct groups_together all = find_groups_together(g);
+
+    for (unsigned i = all.count; i-- > 1;)
+        if (!group_is_set(all.items[i]) && all.items[i]->owner != g->owner)
+            return all.items[i];
+    return nullptr;
 }
 
 static void add_data_of(const struct finder *f, struct attention_item *item,
@@ -48,6 +61,12 @@ static void add_data_of(const struct finder *f, struct attention_item *item,
                               r->group->name, owner->name, r->name, paths);
     item->advice = arena_printf(
         f->a, "put that data on the group's storage, or accept its loss with `%s`", accept_all);
+    const struct group *provider = find_departed_provider(r->group);
+
+    if (provider != nullptr)
+        item->advice = arena_printf(
+            f->a, "bring its provider back with `holdfast group move --to %s %s`; or %s",
+            shell_word(owner->name).text, shell_operand(provider->name).text, item->advice);
 }
 
 /* The first resources get a warning each, and the rest share one. */

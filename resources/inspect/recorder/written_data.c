@@ -180,12 +180,14 @@ static bool is_covered(const struct written_data *w, const char *path)
     return false;
 }
 
-/* A place never reaches above the file's mount, or above a path that the operator has accepted. */
+/* A place never reaches above the file's mount, or above a path that the operator has accepted.
+ * Such a path is one place, as is a mount of the cluster, so that they leave room for others. */
 static const char *choose_place(const struct written_data *w, const char *file, struct arena *a)
 {
     const struct service_volume *v = find_volume(w, file);
     const char *parent = path_parent(file, a), *place = place_top_directory(parent, a);
-    const char *limit = mount_table_containing(w->mounts, file)->point;
+    const struct mount_entry *m = mount_table_containing(w->mounts, file);
+    const char *limit = m->point;
 
     if (w->is_guest || place_is_standard_directory(parent))
         return file;
@@ -194,7 +196,9 @@ static const char *choose_place(const struct written_data *w, const char *file, 
     VALUE_EACH (path, w->accepted)
         if (path_is_within(file, path->str) && path_is_within(path->str, limit))
             limit = path->str;
-    return path_is_within(limit, place) ? limit : place;
+    bool is_one_place = m->role != MOUNT_FOREIGN || path_is_within_any(file, w->accepted);
+
+    return is_one_place || path_is_within(limit, place) ? limit : place;
 }
 
 static void remove_place(struct written_data *w, struct known_place *p)
@@ -249,9 +253,10 @@ void written_data_inherit(struct written_data *w, const char *path)
 static void recheck_place(struct written_data *w, struct known_place *p, struct arena *a)
 {
     struct search s = {.w = w, .since_ms = p->since_ms, .a = a};
+    struct search of_any_age = {.w = w, .a = a};
 
     if (must_not_touch(w, p->path) ||
-        (p->witness != nullptr && find_data(&s, p->witness, 0) != nullptr))
+        (p->witness != nullptr && find_data(&of_any_age, p->witness, 0) != nullptr))
         return;
     set_witness(p, find_data(&s, p->path, SEARCH_DEPTH));
     if (p->witness != nullptr || s.is_incomplete)

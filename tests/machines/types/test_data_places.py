@@ -61,6 +61,17 @@ def test_a_service_waits_for_the_node_that_has_its_data() -> None:
         n3.holdfast("resource", "set", "server", "MayDiffer+=/var/lib/api")
         wait_for(lambda: ask(n3, n2) is not None, "n2 serves without the data", PATIENCE_S)
 
+        n3.wait("group", "api", "Online")
+        assert ask(n3, n2, "--data 43") is not None
+        n3.sh("""holdfast resource set server MayDiffer-=/var/lib/api
+            holdfast group create store
+            holdfast resource create store/idle --type process 'CommandLine=exec sleep 9999'
+            holdfast group online store --node n2 --wait
+            holdfast group depend api --on store --same-node
+            holdfast group move store --to n3""")
+        wait_for(lambda: "holdfast group move --to n2 store" in status(n3),
+                 "the status advises to bring the provider back", PATIENCE_S)
+
 
 def test_a_service_starts_only_with_its_mount() -> None:
     with cluster(3) as (n1, n2, n3):

@@ -78,7 +78,7 @@ def site() -> Iterator[list[Host]]:
             holdfast resource create web/ip --type address Address={n1.address[:-1]}99
             holdfast resource create web/app --type process 'CommandLine=sleep 9999' User=app
             holdfast resource create web/data --type filesystem Device=/srv/source \\
-                Directory=/srv/data Options=bind
+                Directory=/srv/data Options=ro,bind
             holdfast resource create idle/agent --type ocf:site:app password=file:/etc/app.secret
             holdfast fence create pdu agent=/sbin/fence_file dir=/shared/pdu
             holdfast fence level n2 1 pdu:2

@@ -100,15 +100,31 @@ def node():
         yield host
 
 
+def test_a_btrfs_subvolume_is_on_the_own_disk():
+    with cluster(1) as (host,), shared_disk([host.machine], "sdz", 128, "mkfs.btrfs -q"):
+        host.write("/opt/server.py", SERVER)
+        if not host.succeeds("mount --mkdir /dev/sdz /mnt/pool"):
+            pytest.skip("the kernel has no btrfs")
+        host.sh("btrfs subvolume create /mnt/pool/part; umount /mnt/pool; "
+                "mount -o subvol=part /dev/sdz /mnt/pool")
+        app = Service(host, "/mnt/pool")
+        app.run("mkdir db; echo x >db/table; sleep 999 >>db/table 2>&1 &")
+        app.wait_for_places("db")
+        assert host.ask("resource", "show", app.name)["data_places"][0]["node"] == host.name
+        app.stop()
+        host.sh("umount /mnt/pool")
+
+
 @each_disk
 @pytest.mark.parametrize("kind", ["process", "unit", "script"])
 def test_only_the_data_of_the_services_own_processes_counts(node, disk, kind):
     app = Service(node, disk, kind)
-    app.run("mkdir logs cache tagged spool run foreign tmp-shop kafka wal mail mail/tmp mail/new "
-            "uploads uploads/2027 uploads/2027/01")
+    app.run("mkdir dovecot logs cache tagged spool run foreign tmp-shop kafka wal mail mail/tmp "
+            "mail/new uploads uploads/2027 uploads/2027/01")
     node.sh(f"cd {app.top}; echo x >foreign/file; echo x >tagged/CACHEDIR.TAG")
     app.run("for f in logs/access.txt run/app.log run/app.pid run/app.conf run/clock.drift "
-            "cache/page tagged/page; do echo x >$f; done; touch run/empty; "
+            "cache/page cache/page.php logs/app.json dovecot/instances tagged/page; "
+            "do echo x >$f; done; touch run/empty; "
             "exec 3>spool/0001; rm spool/0001; echo body >&3")
     app.run("sh -c 'cp /etc/passwd uploads/2027/01/a.xml'; echo x >tmp-shop/data.db; "
             r"echo x >kafka/0000.log; printf 'a\0b' >wal/journal.log; "
@@ -187,6 +203,44 @@ def test_writes_are_still_followed_after_a_restart_of_the_daemon(node):
     wait_for(lambda: app.run("date >later/file") or "later" in app.places(), "a write is seen")
     app.stop()
     assert app.places() == {"later", "saved"}
+
+
+def test_an_accepted_tree_leaves_room_for_other_data(node):
+    app = Service(node, "/srv")
+    app.stop()
+    node.holdfast("resource", "set", app.name, f"MayDiffer={app.top}/thumbs")
+    node.holdfast("group", "online", app.name, "--wait")
+    app.run("mkdir db; for i in $(seq 40); do mkdir -p thumbs/user$i; echo x >thumbs/user$i/a; "
+            "done; echo x >db/table")
+    app.stop()
+    assert app.places() == {"db"}
+
+
+def test_the_source_of_a_bind_is_data(node):
+    node.sh("mkdir -p /srv/bound/source /srv/bound/view")
+    bind = Resource(node, "bound", "/srv/bound", [
+        "filesystem", "Device=/srv/bound/source", "Directory=/srv/bound/view", "Options=bind"])
+    bind.wait_for_places("source")
+    bind.stop()
+
+
+def test_a_start_fails_without_the_mount_that_it_has_made_before(node):
+    node.write("/etc/systemd/system/mounter.service", """[Service]
+ExecStartPre=-mount --mkdir /dev/sdy /srv/mounter
+ExecStart=sh -c 'cd /srv/mounter; exec >>table; echo x; exec python3 -m http.server 8999'
+ExecStopPost=-umount -l /srv/mounter
+""")
+    with shared_disk([node.machine], "sdy", 32):
+        app = Resource(node, "mounter", "/srv", ["systemd:mounter", "ReadyTcp=8999"])
+        recorder = node.pid("^hf-recorder")
+        node.sh(f"kill -KILL $(cat {DATA}/pid)")
+        wait_for(lambda: set(node.pids("^hf-recorder")) - {recorder}, "there is another recorder")
+        wait_for(lambda: node.succeeds("holdfast resource restart mounter --wait"), "it restarts")
+        app.stop()
+        assert app.places() == set()
+    assert "not mounted at /srv/mounter" in node.sh("! holdfast group online mounter --wait 2>&1")
+    app.stop()
+    assert app.places() == set(), "what it wrote to the empty mount point is not its data"
 
 
 @each_disk
