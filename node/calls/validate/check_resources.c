@@ -15,6 +15,7 @@
 #include "resources/driver/standby_question.h"
 
 #define NO_ANSWER STANDBY_UNCHECKED "its driver failed or timed out"
+#define OUT_OF_TIME "the validation timed out"
 
 enum { RUNNING_MAX = 8, VISITS_PER_STEP = 50, TYPES_MS = 3000 };
 
@@ -43,6 +44,8 @@ static void add_cannot_start_finding(struct inspection *in, const struct resourc
 
     if (scan_text(&lack, STANDBY_UNCHECKED)) {
         f = make_not_checked_finding(in->node, "resource", r->name);
+        if (strcmp(lack, OUT_OF_TIME) != 0) /* A longer --timeout would not help. */
+            f.fix = "Validate again when the node is less busy, and the resource is not starting.";
         verb = "did not finish checking";
     } else if (scan_text(&lack, STANDBY_UNSURE)) {
         f.reason = "inconclusive";
@@ -371,7 +374,7 @@ static void resources_check_finish(void *state)
 
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++)
         if (slot->check != NULL)
-            kill_check(slot, STANDBY_UNCHECKED "the validation timed out");
+            kill_check(slot, STANDBY_UNCHECKED OUT_OF_TIME);
     if (k->summarizing != NULL) {
         summaries_kill(k->summarizing);
         k->summarizing = NULL;
