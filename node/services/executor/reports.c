@@ -153,10 +153,12 @@ bool report_is_failure(enum report_event event)
 void executor_hold_outcome(struct executor *x, uint64_t resource, bool is_held)
 {
     struct local *l = executor_local(x, resource);
+    const struct resource *r = cluster_resource(executor_state(x), resource);
 
     if (l == nullptr)
         return;
-    l->awaits_observer = is_held;
+    /* A copy pins nothing, and its failure must be reported before its notifications are. */
+    l->awaits_observer = is_held && r != nullptr && r->original == nullptr;
     if (!is_held)
         executor_queue_pass(x, resource);
     executor_schedule_pending_work(x);
