@@ -111,7 +111,7 @@ Test(docs, list_the_commands_as_they_are)
     struct bytes page = BYTES_INIT;
     struct arena a = {0};
     const char *old = docs_read(&a, CLI_PAGE);
-    const char *list = strstr(old, "\n### ");
+    const char *list = strstr(old, arena_printf(&a, "\n### %s\n", commands[0].noun));
 
     cr_assert_not_null(list);
     bytes_append(&page, old, (size_t)(list - old));
