@@ -55,6 +55,17 @@ static bool is_named_elsewhere(const struct finder *f, const struct node *n,
            check_result_is_named_in(defect, first->text);
 }
 
+/* Return whether the owner of `r` differs at `path` from the owner of another service. Copies from
+ * both would undo each other, or pair one node's key with the other's certificate. */
+static bool owners_disagree(const struct finder *f, const struct resource *r, const char *path)
+{
+    RESULTS_EACH (other, check_record_defects(f->facts->checks))
+        if (other->node == r->group->owner && other->kind == RESULT_DIFFERS &&
+            strcmp(other->path, path) == 0)
+            return true;
+    return false;
+}
+
 struct attention_defect *attention_add_finding(const struct finder *f, struct attention_defects *l,
                                                const struct resource *r, const struct node *n,
                                                const struct check_result *found)
@@ -74,6 +85,8 @@ struct attention_defect *attention_add_finding(const struct finder *f, struct at
     l->omitted += found->omitted;
     if (found->path[0] == '\0')
         return d;
+    if (found->kind == RESULT_DIFFERS && owners_disagree(f, r, found->path))
+        d->remedy = "the owners differ, too, so give all nodes the files of one node";
     d->path = arena_strdup(f->a, found->path);
     d->setting_word = check_result_acceptance(found, f->a);
     d->accept = arena_printf(f->a, "holdfast resource set %s %s",

@@ -296,6 +296,27 @@ Test(attention_group, notices_about_files_have_the_command_that_accepts_them)
                      "holdfast resource set db MayDiffer+='/etc/$(c)'");
 }
 
+Test(attention_group, no_file_is_to_be_copied_from_owners_that_differ)
+{
+    const struct check_result differs = {.check = CHECK_FILES,
+                                         .kind = RESULT_DIFFERS,
+                                         .text = "/etc/key differs",
+                                         .path = "/etc/key",
+                                         .remedy = "copy it"};
+    struct check_record *of_owner = check_record_new(A);
+
+    care_group(&t, "db", NULL, 0);
+    care_group(&t, "web", NULL, 0);
+    add_defect("db", differs);
+    cr_expect_not_null(strstr(care_expect(&t, "standby-differs:2", "/etc/key")->advice, "copy it"));
+    add_result(of_owner, cluster_resource_by_name(t.cluster, "web")->id, differs);
+    tell_results(of_owner, A, checks);
+    check_record_publish(checks);
+    cr_expect_not_null(
+        strstr(care_expect(&t, "standby-differs:2", "/etc/key")->advice, "the owners differ"));
+    check_record_free(of_owner);
+}
+
 Test(attention_group, a_group_with_one_possible_owner_has_no_standby_unless_that_is_meant)
 {
     struct command ban = {
