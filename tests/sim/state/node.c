@@ -9,6 +9,7 @@
 #include "node/host/machine_id.h"
 #include "node/network/host_report.h"
 #include "tests/sim/choice.h"
+#include "tests/sim/local_data.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/state/state.h"
 
@@ -449,6 +450,7 @@ static void open_as(struct daemon *d, uint32_t id)
     d->self = kept[here()->id].id = id;
     d->state = DAEMON_AWAITING_MONITOR;
     d->executor = executor_new(&d->loop, NULL, NULL, id);
+    local_data_observe(d->executor);
     executor_set_lost(d->executor, kept[here()->id].lost);
     d->type_report = type_report_open(&d->loop, NULL, NULL, id);
     d->move_checker = move_checker_open(&checks);
