@@ -14,7 +14,7 @@ ADDRESS = "192.0.2.7:4711"
 OPERATING = {"node.pause", "node.resume", "group.online", "group.offline", "group.move",
              "group.cancel", "resource.logs", "resource.online", "resource.offline",
              "resource.restart", "resource.maintenance", "cluster.maintenance", "resource.lock",
-             "resource.unlock", "resource.run"}
+             "resource.unlock", "resource.run", "group.visit"}
 
 
 class Visited(Secured):
