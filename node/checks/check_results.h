@@ -79,9 +79,11 @@ struct check_results {
     unsigned count, capacity;
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): `result` is the name of a variable. */
 #define RESULTS_EACH(result, list)                                                     \
     for (const struct check_result *result = (list)->count > 0 ? (list)->items : NULL; \
          result != NULL; result = result + 1 < (list)->items + (list)->count ? result + 1 : NULL)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Add a copy of `result`, whose texts may be null. */
 struct check_result *check_results_append(struct check_results *l,

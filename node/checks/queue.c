@@ -232,7 +232,7 @@ static void free_unvisited_jobs(struct standby *s, enum check_id check)
         if (row->release != nullptr)
             row->release(job);
         check_job_forget(job);
-        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
+        /* NOLINTNEXTLINE(clang-analyzer-*): it does not follow uthash's links. */
         HASH_DEL(s->queue.jobs[check], job);
         free(job);
     }

@@ -81,7 +81,7 @@ static const struct mount_entry *add_path(struct service_use *u, const char *pat
 
     if (m != nullptr && m->role == MOUNT_HELD)
         service_use_add_reason(u, arena_printf(u->arena, SERVICE_HAS_MOUNTED "%s", m->source));
-    if (!is_shared(m) || u->flags != 0)
+    if (m == nullptr || !is_shared(m) || u->flags != 0)
         return m;
     const char *why = arena_printf(u->arena, USES_MOUNT "%s%s", m->point, u->source);
 

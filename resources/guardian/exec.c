@@ -378,7 +378,8 @@ _Noreturn void exec_command(struct exec_order *o)
     realtime_leave();
     self_restore_oom_score();
     self_restore_file_limit();
-    dup2(null, 0);
+    if (null >= 0)
+        dup2(null, 0);
     dup2(o->log, 1);
     dup2(o->log, 2);
     bool is_driver = o->plan->driver != nullptr && o->check == nullptr;

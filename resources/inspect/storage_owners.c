@@ -119,8 +119,10 @@ static void add_owner(struct description *d, struct described_owner owner)
         same++;
     if (same < end)
         same->is_needed |= owner.is_needed;
-    else if (d->file_owner_count < 2 * OWNERS_MAX &&
-             (owner.name = identity_lasting_name(owner.is_group, owner.id)) != nullptr)
+    if (same < end || d->file_owner_count >= 2 * OWNERS_MAX)
+        return;
+    owner.name = identity_lasting_name(owner.is_group, owner.id);
+    if (owner.name != nullptr)
         d->file_owners[d->file_owner_count++] = owner;
 }
 

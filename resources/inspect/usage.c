@@ -151,7 +151,7 @@ static void search_named_paths(struct usage *u, const char *mount)
     if (walk == nullptr)
         return;
     gethostname(host, HOST_NAME_MAX);
-    host[strcspn(host, ".")] = '\0';
+    *strchrnul(host, '.') = '\0';
     for (const FTSENT *e; clock_boot_ms() < end_ms && (e = fts_read(walk)) != nullptr;) {
         write_if_named(u, e->fts_path, strlen(mount), host);
         write_if_named(u, e->fts_path, strlen(mount), value_text(u->input, "node"));

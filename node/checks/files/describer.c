@@ -101,12 +101,14 @@ static const char *why_unobserved(const struct check_job *job, const struct reso
 }
 
 /* `job` may be NULL. */
+static const struct obstacle not_online = {"it is not Online there", true};
+
 static struct obstacle find_obstacle(struct check_job *job)
 {
-    const struct resource *r = job != NULL ? check_job_resource(job) : NULL;
+    const struct resource *r = check_job_resource(job);
 
     if (r == NULL || !is_online_here(job, r) || described_of(job)->run != r->operation)
-        return (struct obstacle){"it is not Online there", true};
+        return not_online;
     bool awaits_record = recorder_observes_type(r) && why_unobserved(job, r) == NULL &&
                          recorder_record_version(check_job_config(job)->recorder, r->id) == 0;
     uint64_t settle_ms = r->failures > 0 ? SETTLE_AFTER_FAILURE_MS : SETTLE_MS;
@@ -227,8 +229,8 @@ static void add_item(struct standby *s, struct call *k, const struct value *aske
 
     if (job != NULL && is_online_here(job, r))
         track_run(job, r);
-    if (find_obstacle(job).why != NULL) {
-        write_obstacle(id, find_obstacle(job), k->out);
+    if (job == nullptr || find_obstacle(job).why != NULL) {
+        write_obstacle(id, job != nullptr ? find_obstacle(job) : not_online, k->out);
         return;
     }
     k->items[k->count++] =

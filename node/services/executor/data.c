@@ -61,6 +61,7 @@ static void remove_observed(struct executor *x, struct observed *o)
 void executor_free_observed(struct executor *x)
 {
     while (x->observed != nullptr)
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
         remove_observed(x, x->observed);
 }
 

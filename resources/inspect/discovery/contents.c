@@ -21,8 +21,12 @@ static const struct found_path *find_below(struct subject *s, const struct found
 
         if (f->parent != directory || (f->kind != PATH_FILE && f->kind != PATH_DIRECTORY))
             continue;
-        if (test(s, f) || (f->kind == PATH_DIRECTORY && depth < DEPTH_MAX &&
-                           (f = find_below(s, f, test, depth + 1, visits)) != nullptr))
+        if (test(s, f))
+            return f;
+        if (f->kind != PATH_DIRECTORY || depth >= DEPTH_MAX)
+            continue;
+        f = find_below(s, f, test, depth + 1, visits);
+        if (f != nullptr)
             return f;
     }
     return nullptr;

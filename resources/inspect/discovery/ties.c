@@ -97,7 +97,8 @@ static bool names_socket(const struct subject *client, const struct found_path *
         const struct found_path *f =
             m->word[0] == '/' ? path_lookup(client->lookup, m->word) : nullptr;
 
-        if (f == socket || (f == socket->parent && !place_is_standard_directory(f->path)))
+        if (f != nullptr &&
+            (f == socket || (f == socket->parent && !place_is_standard_directory(f->path))))
             return true;
     }
     return subject_data_contains(client, socket->path);
@@ -135,9 +136,11 @@ static const char *find_tie(const struct subject *member, const struct subject *
         find_shared_data, find_use_of_socket, find_tie_of_systemd};
     const char *tie = nullptr;
 
-    for (size_t i = 0; tie == nullptr && i < sizeof finders / sizeof finders[0]; i++)
-        if ((tie = finders[i](member, other)) == nullptr)
+    for (size_t i = 0; tie == nullptr && i < sizeof finders / sizeof finders[0]; i++) {
+        tie = finders[i](member, other);
+        if (tie == nullptr)
             tie = finders[i](other, member);
+    }
     return tie;
 }
 

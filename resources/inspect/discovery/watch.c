@@ -91,7 +91,7 @@ void watch_run(const char *dir, const char *service, struct arena *a)
     int lock = open(lock_path(dir, service, a), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 
     flock(lock, LOCK_SH);
-    for (; fstat(lock, &file) == 0 && file.st_nlink > 0; usleep(STEP_US)) {
+    for (; lock >= 0 && fstat(lock, &file) == 0 && file.st_nlink > 0; usleep(STEP_US)) {
         if (writes != nullptr)
             data_watch_step(writes);
         record_connections(&w);

@@ -1,6 +1,5 @@
 #include "resources/inspect/recorder/mutes.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/fanotify.h>
@@ -87,6 +86,7 @@ struct mute mutes_count(struct mutes *m, const struct file_event *e)
 
 static void remove_tally(struct mutes *m, struct tally *t)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
     HASH_DEL(m->tallies, t);
     free(t);
 }
@@ -96,7 +96,7 @@ void mutes_clear(struct mutes *m)
     for (unsigned i = 0; i < GROUP_COUNT; i++)
         fanotify_mark(m->sources->groups[SOURCE_WRITES][i], FAN_MARK_FLUSH, 0, AT_FDCWD, nullptr);
     while (m->tallies != nullptr) {
-        assert(m->tallies->hh.prev == nullptr);
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
         remove_tally(m, m->tallies);
     }
 }

@@ -381,7 +381,8 @@ static void visit_processes(struct round *round, struct service *s)
     windows_list_processes(r, s, &list);
     round->service = s;
     for (size_t i = 0; i < MIN(pids_count(&list), VISITED_PROCESSES_MAX); i++) {
-        if ((round->account = accounts_find_for_process(&r->accounts, pids_get(&list, i))) == NULL)
+        round->account = accounts_find_for_process(&r->accounts, pids_get(&list, i));
+        if (round->account == NULL)
             continue;
         if (visit.is_thorough)
             notes_add_worker(&s->notes, round->account);

@@ -469,6 +469,7 @@ void written_data_release(struct written_data *w)
 {
     for (struct suspect *s = w->suspects, *next; s != nullptr; s = next) {
         next = s->hh.next;
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
         HASH_DEL(w->suspects, s);
         free(s);
     }
