@@ -100,7 +100,6 @@ static const char *why_unobserved(const struct check_job *job, const struct reso
                                      : NULL;
 }
 
-/* `job` may be NULL. */
 static const struct obstacle not_online = {"it is not Online there", true};
 
 static struct obstacle find_obstacle(struct check_job *job)
