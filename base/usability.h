@@ -16,7 +16,7 @@
 #define NOTICE_NOT_USABLE "not usable: "
 /* Before `cluster update-level`, the node of a service that needs more than the lease says so. */
 #define NOTICE_WILL_WAIT "after update-level, its failover waits for fencing"
-/* Likewise for a service that has written data to the node's own disk. */
+/* The notice of a service that has written data to its node's own disk below level 8. */
 #define NOTICE_WILL_STAY "after update-level, it stays on this node, whose own disk has its data"
 
 /* Find the notice that begins with `prefix` in a resource's joined `notices`, which may be NULL.

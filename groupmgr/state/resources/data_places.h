@@ -56,7 +56,7 @@ struct data_pin {
     const struct resource *resource; /* Null: there is no such data. */
     const char *path;
     const char *node; /* The name of the node that has the data. */
-    bool is_lost;     /* That node was evicted or replaced. */
+    bool is_lost;     /* The node with the data was evicted or replaced. */
 };
 
 /* Get the first data of the resource, or of the group's resources, that `n` lacks. */

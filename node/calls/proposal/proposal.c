@@ -645,7 +645,7 @@ const char *proposal_make(struct group_proposal *p, const struct cluster *c, con
         fault = check_existing_group(p);
     if (fault == nullptr)
         fault = of_data;
-    /* That the service is a resource already explains any other fault. */
+    /* If the service is a resource already, report that conflict, which causes any other fault. */
     return conflict != nullptr && (fault == nullptr || value_is_true(found, "managed")) ? conflict
                                                                                         : fault;
 }

@@ -26,14 +26,14 @@ struct data_move {
 
 /* A unit of the service, or its container or guest. */
 struct service_part {
-    const struct value *found; /* Its fields in the discovery's result. */
+    const struct value *found; /* The part's fields in the discovery's result. */
     const char *name, *resource;
     bool is_managed; /* `resource` exists already. */
 };
 
 /* Begins a line with a withheld value. That is no TOML, so it cannot be applied by mistake. */
 #define PROPOSAL_INCOMPLETE "INCOMPLETE"
-/* Those of a bare key of TOML. */
+/* The characters that TOML allows in a bare key. */
 #define PROPOSAL_NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
 
 enum { PROPOSAL_NOTES_MAX = 8, PROPOSAL_WATCH_MS_MAX = 3'600'000 };

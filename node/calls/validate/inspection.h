@@ -50,7 +50,7 @@ struct inspection {
     struct arena *a; /* The arena of `findings`. */
     struct check_results guards, guests, probes;
     struct check_results lacks;  /* The missing prerequisites, for check_comparisons. */
-    struct check_results faults; /* Those findings that would spoil a failover. */
+    struct check_results faults; /* The findings that would spoil a failover. */
     bool is_incomplete;          /* A check for `faults` has no result. */
     struct agreement agreement;
     int64_t sync_ms; /* -1: not measured. */

@@ -85,7 +85,7 @@ static void merge_node_validation_result(struct validation *all, struct node_res
     n->paths += value_number(answer, "paths");
     n->resources += value_number(answer, "resources");
     n->fence_devices += value_number(answer, "fence_devices");
-    VALUE_EACH (probe, value_get(answer, "probes")) /* Their number has no limit. */
+    VALUE_EACH (probe, value_get(answer, "probes")) /* A node may send any number of probes. */
         check_results_add(&all->probes, n->id, value_number(probe, "resource"),
                           value_text(probe, "text"));
 }

@@ -25,7 +25,7 @@ struct described {
     /* The wall time at which that run was ordered, at the earliest. */
     uint64_t started_run, started_ms;
     uint64_t described_run;    /* The run that the last process was asked to describe. */
-    struct client_ports ports; /* Those of the last description. */
+    struct client_ports ports; /* The ports of the last description. */
 };
 
 struct describer *describer_new(struct standby *s);
