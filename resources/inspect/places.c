@@ -161,8 +161,7 @@ static bool matches_any(const char *text, const char *const *patterns, unsigned 
 bool place_is_never_data(const char *path)
 {
     static const char *const places[] = {
-        "/boot",      "/etc",     "/run",     "/tmp",
-        "/var/cache", "/var/log", "/var/tmp", "/var/lib/libvirt/qemu"};
+        "/boot", "/run", "/tmp", "/var/cache", "/var/log", "/var/tmp", "/var/lib/libvirt/qemu"};
     /* Of all that a container engine stores, only the volumes outlive a container. */
     static const char *const engines[] = {"/var/lib/docker/*",   "/var/lib/container[sd]/*",
                                           "*/overlay*/*/diff/*", "*/snapshots/*/fs/*",

@@ -299,7 +299,9 @@ static void note_source_of_bind(struct executor *x, const struct resource *r)
     const char *source = resource_text_property(r, "Device");
 
     if (resource_mount_point(r) != nullptr && list_has(options, "bind"))
-        note_path(x, r, source, list_has(options, "ro") || place_is_never_data(source));
+        note_path(x, r, source,
+                  list_has(options, "ro") || place_is_never_data(source) ||
+                      path_is_within(source, "/etc"));
 }
 
 /* The operator may have moved data from the own disk to storage that is mounted in its place. */

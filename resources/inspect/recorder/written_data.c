@@ -61,13 +61,9 @@ static bool is_out_of_scope(const struct written_data *w, const char *path)
 {
     const struct mount_entry *m = mount_table_containing(w->mounts, path);
     const struct service_volume *v = find_volume(w, path);
-    /* Many images keep their data in a volume below /etc. */
-    bool is_in_scratch_volume =
-        v != nullptr && place_is_never_data(v->own) &&
-        (!path_is_within(v->own, "/etc") || place_is_machine_specific(v->own));
 
     return m == nullptr || strcmp(m->type, "tmpfs") == 0 || place_is_never_data(path) ||
-           is_in_scratch_volume;
+           (v != nullptr && place_is_never_data(v->own));
 }
 
 /* A look at a file could wait for a server, or keep the cluster's storage busy. */
@@ -127,11 +123,12 @@ struct search {
     bool is_incomplete; /* A limit or an error has kept it from some files. */
 };
 
+/* Many services keep data in a directory below /etc, but its own files belong to the machine. */
 static bool is_data_file(const struct search *s, const char *path, const char *pinned_path,
                          const struct stat *status)
 {
     return S_ISREG(status->st_mode) && status->st_size > 0 &&
-           has_changed_since(status, s->since_ms) &&
+           strcmp(path_parent(path, s->a), "/etc") != 0 && has_changed_since(status, s->since_ms) &&
            !(place_may_be_text_log(path) && is_text(pinned_path)) &&
            !is_in_tagged_cache(path, s->a);
 }
