@@ -70,6 +70,8 @@ static void print_results(struct cli *cli, const struct value *results)
     table_print(&t, cli);
     progress_print(cli,
                    "A real loss adds the time until the node's lease expires, and any fencing.");
+    if (!cli_has(cli, OPTION_CHECK_COMMAND))
+        progress_print(cli, "The drill has not read any data as a client. `--check COMMAND` does.");
     VALUE_EACH (g, results)
         if (value_text(g, "text")[0] != '\0')
             progress_print(
