@@ -10,6 +10,7 @@
 #include "base/usability.h"
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/next_stop.h"
+#include "groupmgr/state/placement/groups_together.h"
 #include "groupmgr/state/resources/disk_fencing.h"
 #include "groupmgr/state/resources/guard.h"
 #include "groupmgr/state/resources/guest_use.h"
@@ -59,6 +60,25 @@ static bool depends_on_stopping_provider(const struct executor *x, const struct 
     }
     return (any && !dependencies_are_satisfied(r, there)) ||
            executor_find_in_provider_groups(x, r->group, is_stopping_or_stopped) != NULL;
+}
+
+static bool is_storage(const struct resource *r)
+{
+    return resource_has_disk(r) || resource_mount_point(r) != nullptr;
+}
+
+/* Return whether `r` must wait for storage that its group is starting, so that it does not run on
+ * an empty mount point if the operator has left out the dependency. Storage never waits in this
+ * way, so the waits form no cycle. */
+static bool would_precede_storage(const struct resource *r)
+{
+    if (is_storage(r) || name_equal(r->type, "IP Address"))
+        return false;
+    for (unsigned i = 0; i < r->group->resource_count; i++)
+        if (r->group->resources[i]->state == RESOURCE_ONLINE_PENDING &&
+            is_storage(r->group->resources[i]))
+            return true;
+    return false;
 }
 
 /* Refuse a start whose provider has failed in maintenance. Waiting would block the group until the
@@ -193,9 +213,10 @@ static void request_or_defer_start(struct executor *x, struct local *l, const st
         return;
     }
     /* Defer the start while a dependency has an unreported failure, or is still stopping. */
-    local_set_start_deferred(x, l,
-                             ailing != NULL || (depends_on_stopping_provider(x, r) &&
-                                                !promotion_target_stop_hangs(x, r)));
+    local_set_start_deferred(
+        x, l,
+        ailing != NULL || would_precede_storage(r) ||
+            (depends_on_stopping_provider(x, r) && !promotion_target_stop_hangs(x, r)));
     if (l->held || resource_awaits_clone_step(r) || executor_promotion_target_is_stopping(x, r) ||
         !start_passes_check(x, l, r) || !start_is_guarded(x, l, r))
         l->idle = !local_may_run(l);

@@ -104,6 +104,7 @@ def test_a_btrfs_subvolume_is_on_the_own_disk():
     with cluster(1) as (host,), shared_disk([host.machine], "sdz", 128, "mkfs.btrfs -q"):
         host.write("/opt/server.py", SERVER)
         if not host.succeeds("mount --mkdir /dev/sdz /mnt/pool"):
+            assert "btrfs" not in host.sh("cat /proc/filesystems")
             pytest.skip("the kernel has no btrfs")
         host.sh("btrfs subvolume create /mnt/pool/part; umount /mnt/pool; "
                 "mount -o subvol=part /dev/sdz /mnt/pool")
@@ -222,6 +223,28 @@ def test_the_source_of_a_bind_is_data(node):
         "filesystem", "Device=/srv/bound/source", "Directory=/srv/bound/view", "Options=bind"])
     bind.wait_for_places("source")
     bind.stop()
+
+
+def test_a_directory_below_etc_can_have_data(node):
+    app = Service(node, "/etc")
+    app.run("echo x >/etc/stamp; mkdir schema; echo x >schema/people.ldif; echo x >checked/a.conf")
+    app.stop()
+    assert app.places() == {"schema"}
+
+
+def test_a_service_waits_for_its_groups_file_system_without_a_dependency(node):
+    with shared_disk([node.machine], "sdw", 32):
+        node.sh("""mount --mkdir /dev/sdw /srv/forgotten; echo 42 >/srv/forgotten/answer
+            umount /srv/forgotten
+            holdfast group create forgotten
+            holdfast resource create forgotten/reader --type process \
+                'CommandLine=cat /srv/forgotten/answer >/run/answer; exec sleep 998'
+            holdfast resource create forgotten/files --type filesystem Device=/dev/sdw \
+                Directory=/srv/forgotten DiskFencing=none
+            holdfast group online forgotten --wait""")
+        wait_for(lambda: node.succeeds("pgrep -xf 'sleep 998'"), "the service has read")
+        node.holdfast("group", "offline", "forgotten", "--wait")
+    assert node.sh("cat /run/answer").strip() == "42"
 
 
 def test_a_start_fails_without_the_mount_that_it_has_made_before(node):
