@@ -180,6 +180,7 @@ static const char *describe_planned_stop(enum stop_reason reason)
         [STOPPED_DESTROYED] = "was destroyed through libvirt",
         [STOPPED_SAVED] = "was saved through libvirt",
         [STOPPED_REVERTED] = "was stopped for a snapshot through libvirt",
+        [STOPPED_REBOOTED] = "was stopped for a reboot",
     };
 
     return texts[reason];
@@ -227,7 +228,7 @@ static enum driver_outcome report_guest_stop(const struct guest *g)
                            "the guest has stopped late, after the stop that asked for it had "
                            "failed; raise %s",
                            reason == STOPPED_SAVED ? "TransferTimeout" : "StopTimeout");
-    if (known_stop.was_locked || reason == STOPPED_REVERTED)
+    if (known_stop.was_locked || reason == STOPPED_REVERTED || reason == STOPPED_REBOOTED)
         return driver_fail(ERROR_RESTART_APPLICATION, "the guest %s%s, and was not started again",
                            planned, known_stop.was_locked ? " under a lock" : "");
     if (reason != STOPPED_SHUT_DOWN)
@@ -258,7 +259,9 @@ static uint32_t job_patience_ms(const struct guest *g)
 {
     if (known_stop.reason == STOPPED_SAVED && !is_late_stop(g))
         return driver_number(g->driver, "TransferTimeout");
-    return known_stop.reason == STOPPED_REVERTED ? REVERT_WAIT_MS : 0;
+    return known_stop.reason == STOPPED_REVERTED || known_stop.reason == STOPPED_REBOOTED
+               ? REVERT_WAIT_MS
+               : 0;
 }
 
 /* Return whether the program that has stopped the guest may still start it again. If so, show that

@@ -152,6 +152,8 @@ static const char *nvram_path_after_rename(const char *last, const struct xml *d
 {
     const char *file = basename(last), *ending = strstr(file, "_VARS.");
 
+    if (ending == nullptr && strstr(file, ".json") != nullptr) /* The file of a <varstore>. */
+        ending = ".json";
     if (ending == NULL)
         return last;
     return arena_printf(domain->arena, "%.*s%s%s", (int)(file - last), last,

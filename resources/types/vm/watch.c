@@ -18,7 +18,8 @@
 enum { POLL_MS = 5000, POLL_SOON_MS = 500, PING_S = 5, STOP_EVENT_WAIT_MS = 3000 };
 /* A guest that lacks space is resumed this often, and has recovered once it has run for so long. */
 enum { RETRY_SPACE_MS = 3000 };
-enum { AGENT_COMMAND_TIMEOUT = 112 }; /* An error code that the headers of libvirt 9 lack. */
+enum { AGENT_COMMAND_TIMEOUT = 112 };      /* An error code that the headers of libvirt 9 lack. */
+constexpr int EVENT_STOPPED_RECREATED = 7; /* An event's detail, since libvirt 11.6. */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t changed = PTHREAD_COND_INITIALIZER;
@@ -55,6 +56,8 @@ static enum stop_reason stop_reason_of_event(int detail, enum stop_reason before
         return STOPPED_SAVED;
     case VIR_DOMAIN_EVENT_STOPPED_FROM_SNAPSHOT:
         return STOPPED_REVERTED;
+    case EVENT_STOPPED_RECREATED:
+        return STOPPED_REBOOTED;
     default:
         return STOPPED_DIED;
     }

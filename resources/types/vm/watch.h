@@ -39,6 +39,7 @@ enum stop_reason {
     STOPPED_SAVED,
     STOPPED_MIGRATED,
     STOPPED_REVERTED, /* libvirt has stopped it for a snapshot, or for a revert to one. */
+    STOPPED_REBOOTED, /* libvirt reboots a TDX guest by replacing its qemu. */
     STOP_REASONS
 };
 

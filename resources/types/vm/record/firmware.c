@@ -66,16 +66,22 @@ const char *firmware_path(const struct xml *domain, enum firmware_part part)
 
     if (part == FIRMWARE_TPM)
         return tpm_path(domain);
+    if (nvram == nullptr) /* libvirt refuses a domain that has both elements. */
+        return xml_get(xml_find(domain, "os/varstore"), "path");
     return source != NULL ? xml_get(source, "file") : xml_text(nvram);
 }
 
 const char *firmware_default_nvram_path(const struct xml *domain)
 {
-    if (!xml_is(xml_find(domain, "os"), "firmware", "efi") ||
-        firmware_path(domain, FIRMWARE_NVRAM)[0] != '\0')
+    const char *name = xml_text(xml_find(domain, "name"));
+
+    if (firmware_path(domain, FIRMWARE_NVRAM)[0] != '\0')
         return "";
-    return arena_printf(domain->arena, "/var/lib/libvirt/qemu/nvram/%s_VARS.fd",
-                        xml_text(xml_find(domain, "name")));
+    if (xml_find(domain, "os/varstore") != nullptr)
+        return arena_printf(domain->arena, "/var/lib/libvirt/qemu/varstore/%s.json", name);
+    return xml_is(xml_find(domain, "os"), "firmware", "efi")
+               ? arena_printf(domain->arena, "/var/lib/libvirt/qemu/nvram/%s_VARS.fd", name)
+               : "";
 }
 
 void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record)

@@ -16,10 +16,11 @@ enum firmware_part { FIRMWARE_TPM, FIRMWARE_NVRAM, FIRMWARE_PARTS };
 /* Get the file name for a copy of the TPM state or UEFI variables; also a device record key. */
 const char *firmware_file_name(enum firmware_part part);
 const char *firmware_label(enum firmware_part part);
-/* Get the TPM or NVRAM file as libvirtd sees it; "" if the guest has none, or names no path. */
+/* Get the TPM or NVRAM file as libvirtd sees it; "" if the guest has none, or names no path. The
+ * file of a <varstore>, which libvirt has since 12.1, counts as NVRAM everywhere. */
 const char *firmware_path(const struct xml *domain, enum firmware_part part);
-/* Get the NVRAM file that libvirt 9.0 chooses only at the start of a guest with firmware='efi';
- * "" for other guests, and if the definition names a file. */
+/* Get the file that libvirt chooses for a <varstore>, or for firmware='efi', which libvirt 9.0 does
+ * only at the start; "" for other guests, and if the definition names a file. */
 const char *firmware_default_nvram_path(const struct xml *domain);
 /* Make the TPM outlive the guest's process. A missing version is taken from `record`. */
 void firmware_make_tpm_persistent(struct xml *domain, const struct xml *record);
