@@ -213,7 +213,8 @@ bool claim_is_global(const struct claim *claim)
         if (text_starts_with(claim->name, "/dev/disk/by-id/") &&
             text_starts_with(claim->name + strlen("/dev/disk/by-id/"), unique_ids[i]))
             return true;
-    return claim->scheme != 0 && strstr(disk_tags[claim->scheme - 1][0], "UUID") != nullptr;
+    return claim->scheme != 0 ? strstr(disk_tags[claim->scheme - 1][0], "UUID") != nullptr
+                              : strstr(claim->name, "://") != nullptr;
 }
 
 const char *claim_device_path(const struct claim *claim, struct arena *a)

@@ -172,6 +172,7 @@ void held_guest_free(struct held_guest *h)
     }
     free(h->domain);
     free(h->macs);
+    arena_release(&h->path_cache.arena);
     free(h);
 }
 

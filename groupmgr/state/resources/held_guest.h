@@ -14,6 +14,7 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_HELD_GUEST_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCES_HELD_GUEST_H
 
+#include "base/value.h"
 #include "groupmgr/state/cluster.h"
 
 #define GUEST_TYPE "Virtual Machine"
@@ -53,6 +54,12 @@ struct held_guest {
      * Offline resource could be started on another node, beside its running guest. */
     bool is_released;
     uint64_t digest; /* Private: a cache, which is 0 if it is out of date. */
+    /* Belongs to node/checks/guest_paths.c, and is no part of the state. */
+    struct guest_path_cache {
+        uint64_t version;
+        const struct guest_path *first;
+        struct arena arena;
+    } path_cache;
 };
 
 /* Get the definition of `r`; NULL if `r` is not a held guest. */

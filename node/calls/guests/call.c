@@ -85,6 +85,8 @@ bool guest_call_refuse_if_invalid(struct guest_call *call)
     struct reply why = {0};
     uint32_t code = guest_command_check(api_cluster(call->api), &call->cmd, &why);
 
+    if (code == 0)
+        code = holders_check_command(api_cluster(call->api), &call->cmd, &why);
     if (code != 0)
         guest_call_refuse(call, code, "%s", why.detail);
     return code != 0;

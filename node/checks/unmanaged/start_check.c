@@ -6,7 +6,6 @@
 #include "base/memory.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/claim.h"
-#include "groupmgr/state/resources/sets.h"
 #include "node/checks/holders.h"
 #include "node/checks/unmanaged/search.h"
 #include "node/checks/unmanaged/unmanaged.h"
@@ -141,22 +140,14 @@ static void check_waiting_starts(uv_timer_t *timer)
 
         if (r == nullptr)
             continue;
-        const struct resource *holder =
-            holders_find(holders, r, is_started_by_call(r) ? r->group->operation.id : 0);
+        const char *holder =
+            holders_find(holders, r, is_started_by_call(r) ? r->group->operation.id : 0, &a);
         if (holder == nullptr && add_nodes(k, r, &order)) {
             b->starts[order.resource_count] = b->starts[i];
             sought[order.resource_count++] = r;
             continue;
         }
-        executor_finish_start_check(
-            k->executor, r, REPORT_CANNOT_ONLINE_ANYWHERE,
-            holder == nullptr
-                ? nullptr
-                : arena_printf(&a,
-                               "resource %s of group %s has the same %s, and the two must not run "
-                               "at once: delete one of them",
-                               resource_definition(holder)->name,
-                               group_definition(holder->group)->name, claim_property(r->type)));
+        executor_finish_start_check(k->executor, r, REPORT_CANNOT_ONLINE_ANYWHERE, holder);
     }
     b->count = order.resource_count;
     if (b->count > 0)

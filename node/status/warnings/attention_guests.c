@@ -7,7 +7,9 @@
 #include "base/format/shell_quote.h"
 #include "base/memory.h"
 #include "groupmgr/state/resources/held_guest.h"
+#include "node/checks/guest_paths.h"
 #include "node/checks/guest_summaries.h"
+#include "node/checks/holders.h"
 #include "node/status/warnings/attention_private.h"
 
 struct faults {
@@ -92,8 +94,9 @@ static void check_owners_copy(const struct finder *f, const struct resource *r,
 /* ------------------------------------------------------------------- clones */
 
 struct claim {
-    const char *id; /* A UUID or a MAC address. */
+    const char *id; /* A UUID, a MAC address or a path. */
     const struct resource *by;
+    const struct guest_path *path; /* NULL: `id` is no path. */
 };
 
 struct claims {
@@ -101,13 +104,14 @@ struct claims {
     unsigned count, capacity;
 };
 
-static void add_claim(struct claims *l, const char *id, const struct resource *r)
+static struct claim *add_claim(struct claims *l, const char *id, const struct resource *r)
 {
     if (l->count == l->capacity) {
         l->capacity = 2 * l->capacity + 16;
         l->items = xrealloc(l->items, l->capacity * sizeof *l->items);
     }
-    l->items[l->count++] = (struct claim){id, r};
+    l->items[l->count] = (struct claim){.id = id, .by = r};
+    return &l->items[l->count++];
 }
 
 static void collect_claims(const struct finder *f, const struct resource *r, struct claims *l)
@@ -119,6 +123,8 @@ static void collect_claims(const struct finder *f, const struct resource *r, str
         add_claim(l, held->uuid, r);
     for (unsigned i = 0; held != NULL && i < held->mac_count; i++)
         add_claim(l, held->macs[i], r);
+    for (const struct guest_path *p = guest_paths_of(r); p != nullptr; p = p->next)
+        add_claim(l, p->name, r)->path = p;
     for (const struct node *n = NULL; (n = cluster_next_node(f->facts->cluster, n)) != NULL;) {
         if (!find_summary(f, n, r, &copy))
             continue;
@@ -128,13 +134,15 @@ static void collect_claims(const struct finder *f, const struct resource *r, str
     }
 }
 
-/* UUIDs come first, because they matter more. */
+/* UUIDs come before MAC addresses, because they matter more. The writers of a path come first. */
 static int compare_claims(const void *first, const void *second)
 {
     const struct claim *a = first, *b = second;
     int order = (int)strlen(b->id) - (int)strlen(a->id);
 
     order = order != 0 ? order : strcmp(a->id, b->id);
+    if (order == 0 && a->path != nullptr && b->path != nullptr)
+        order = (int)a->path->use - (int)b->path->use;
     return order != 0 ? order : (a->by->id > b->by->id) - (a->by->id < b->by->id);
 }
 
@@ -144,6 +152,13 @@ static void describe_clones(const struct finder *f, const struct claim *a, const
     bool is_uuid = strlen(a->id) == GUEST_UUID_CHARS;
 
     faults->described = 2;
+    if (a->path != nullptr) {
+        faults->text = arena_printf(f->a, "guests %s and %s both use %s, and one writes to it",
+                                    a->by->name, b->by->name, a->id);
+        faults->advice = "give each its own, or mark a shared disk as <shareable/> in both; until "
+                         "then, neither starts while the other runs";
+        return;
+    }
     faults->text = arena_printf(f->a, "guests %s and %s have the same %s", a->by->name, b->by->name,
                                 is_uuid ? "UUID, so libvirt cannot run them on one node"
                                         : arena_printf(f->a, "MAC address, %s", a->id));
@@ -170,6 +185,10 @@ static void find_clones(const struct finder *f, struct claims *l, struct faults 
         const struct claim *a = &l->items[i - 1], *b = &l->items[i];
 
         if (a->by == b->by || strcmp(a->id, b->id) != 0)
+            continue;
+        if (a->path != nullptr && b->path != nullptr &&
+            (!path_uses_conflict(a->path->use, b->path->use) ||
+             !groups_share_possible_owner(f->facts->cluster, a->by->group, b->by->group, nullptr)))
             continue;
         if (faults->text == NULL)
             describe_clones(f, a, b, faults);
@@ -202,8 +221,8 @@ void attention_check_guests(const struct finder *f)
     struct faults differing = {.described = 1}, invalid = {.described = 1}, cloned = {0};
     struct claims claims = {0};
 
-    /* Held guests alone have none of these faults. */
-    if (f->facts->guests == NULL || f->facts->guests->count == 0)
+    if (f->facts->guests == NULL ||
+        (f->facts->guests->count == 0 && cluster_next_held_guest(c, nullptr) == nullptr))
         return;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         for (unsigned i = 0; i < g->resource_count; i++) {

@@ -125,6 +125,28 @@ def test_edits_on_the_owner_count_on_the_next_node_whether_the_guest_runs_or_not
     assert warnings(vm) == []
 
 
+@pytest.mark.safety
+def test_a_guest_does_not_start_while_another_has_attached_its_disk(nodes, new_vm):
+    n1, n2 = nodes
+    first, second = new_vm(), new_vm()
+    for vm in first, second:
+        adopt(vm)
+    virsh_edit(second, n1, f"{second.name}.img", f"{first.name}.img")
+    wait_for(lambda: any(f"both use {first.image}" in text for text in warnings(second)),
+             "the edit is refused", 60)
+    second.online()
+    assert disks(second, n1)["hda"] == second.image
+
+    second.virsh(f"attach-disk {second.name} {first.image} vdb --subdriver qcow2 --live")
+    wait_for(lambda: any(f"both use {first.image}" in text for text in warnings(first)),
+             "the status names the disk", 60)
+    first.move(n2)
+    assert f"and {second.name} both use {first.image}" in " ".join(first.refuses("online").split())
+    assert first.places() == []
+    second.offline("turn-off")
+    first.online()
+
+
 def test_an_edit_in_the_cluster_reaches_libvirt(nodes, vm):
     vm.online()
     vm.n1.write("/tmp/new.xml", definition(vm).replace(">2048<", ">8192<"))

@@ -148,6 +148,26 @@ def test_what_is_too_large_or_taken_is_refused(site: Site) -> None:
     assert site.call("guest.define", on="n2", name=name, xml=largest)["warnings"] == []
 
 
+def with_disk(name: str, device: str) -> str:
+    return domain(name).replace("<devices>", f"<devices><disk><source dev='{device}'/></disk>")
+
+
+def test_a_disk_that_a_guest_writes_to_is_refused_to_others(site: Site) -> None:
+    (first, _), (copy, resource) = site.create(), site.create()
+    site.call("guest.define", name=first, xml=with_disk(first, "/dev/lun-1"))
+    for check_only in True, False:
+        assert f"guests {copy} and {first} both use /dev/lun-1" in site.refusal(
+            INVALID_PARAMETER, "guest.define", on="n2", name=copy,
+            xml=with_disk(copy, "/dev/lun-1"), check_only=check_only)
+
+    site.call("guest.define", name=copy, xml=with_disk(copy, "/dev/lun-2"))
+    edit = site.call("guest.claim", resource=resource)["xml"].replace("lun-2", "lun-1")
+    assert "give each its own" in site.refusal(INVALID_PARAMETER, "guest.hand_in",
+                                               resource=resource, base=1, xml=edit)
+    site.call("guest.define", name=first, xml=with_disk(first, "/dev/lun-3"))
+    assert site.call("guest.hand_in", resource=resource, base=1, xml=edit) == {"version": 2}
+
+
 def test_each_possible_owner_checks_a_version(site: Site) -> None:
     name, _ = site.create()
     define = {"name": name, "xml": domain(name)}

@@ -1,0 +1,122 @@
+#include "node/checks/guest_paths.h"
+
+#include "base/format/xml.h"
+
+#define LIBVIRT_DIR "/var/lib/libvirt/qemu/"
+
+struct list {
+    const struct guest_path *first;
+    struct arena *arena;
+};
+
+bool path_uses_conflict(enum path_use a, enum path_use b)
+{
+    return a > b ? path_uses_conflict(b, a)
+                 : a == PATH_WRITTEN || (a == PATH_SHARED && b == PATH_BACKING);
+}
+
+static void add_path(struct list *l, const char *name, enum path_use use)
+{
+    if (name[0] == '\0')
+        return;
+    struct guest_path *path = arena_alloc(l->arena, sizeof *path);
+
+    *path = (struct guest_path){arena_strdup(l->arena, name), use, l->first};
+    l->first = path;
+}
+
+/* Each host gives a name, since two guests may list other monitors of one Ceph cluster. Only NBD
+ * commonly serves another disk on each port. */
+static void add_network_disk(struct list *l, const struct xml *source, enum path_use use)
+{
+    const struct xml *host = xml_find(source, "host");
+
+    do {
+        bool has_port = xml_is(source, "protocol", "nbd") && !xml_is(host, "port", "") &&
+                        !xml_is(host, "port", "10809");
+
+        add_path(l,
+                 arena_printf(source->arena, "%.16s://%s%s%s%s/%.1024s",
+                              xml_get(source, "protocol"), xml_get(host, "name"),
+                              xml_get(host, "socket"), has_port ? ":" : "",
+                              has_port ? xml_get(host, "port") : "", xml_get(source, "name")),
+                 use);
+    } while (host != nullptr && (host = xml_next(host)) != nullptr);
+}
+
+/* `e` is a <disk>, or another element that has a <source> in the same syntax. */
+static void add_storage(struct list *l, const struct xml *e, enum path_use use)
+{
+    const struct xml *source = xml_find(e, "source");
+
+    if (source == nullptr)
+        return;
+    add_path(l, xml_get(source, "file"), use);
+    add_path(l, xml_get(source, "dev"), use);
+    if (!xml_is(source, "volume", ""))
+        add_path(l,
+                 arena_printf(e->arena, "volume %s/%s", xml_get(source, "pool"),
+                              xml_get(source, "volume")),
+                 use);
+    /* Nobody writes to an RBD snapshot. */
+    if (!xml_is(source, "protocol", "") && xml_find(source, "snapshot") == nullptr)
+        add_network_disk(l, source, use);
+    add_storage(l, xml_find(source, "dataStore"), use);
+    add_storage(l, xml_find(e, "backingStore"), PATH_BACKING);
+}
+
+static enum path_use use_of_disk(const struct xml *disk)
+{
+    if (xml_find(disk, "readonly") != nullptr || xml_is(disk, "device", "cdrom"))
+        return PATH_READ;
+    if (xml_find(disk, "transient") != nullptr)
+        return PATH_BACKING;
+    return xml_find(disk, "shareable") != nullptr ? PATH_SHARED : PATH_WRITTEN;
+}
+
+/* If the definition names no file, libvirt chooses one, and a copy of its XML then names that. */
+static void add_uefi_variables(struct list *l, const struct xml *os, const char *guest)
+{
+    const struct guest_path *before = l->first;
+
+    add_path(l, xml_text(xml_find(os, "nvram")), PATH_WRITTEN);
+    add_storage(l, xml_find(os, "nvram"), PATH_WRITTEN);
+    add_path(l, xml_get(xml_find(os, "varstore"), "path"), PATH_WRITTEN);
+    if (l->first != before || (!xml_is(os, "firmware", "efi") && xml_find(os, "loader") == nullptr))
+        return;
+    add_path(l, arena_printf(os->arena, LIBVIRT_DIR "nvram/%s_VARS.fd", guest), PATH_WRITTEN);
+    add_path(l, arena_printf(os->arena, LIBVIRT_DIR "nvram/%s_VARS.qcow2", guest), PATH_WRITTEN);
+    add_path(l, arena_printf(os->arena, LIBVIRT_DIR "varstore/%s.json", guest), PATH_WRITTEN);
+}
+
+const struct guest_path *guest_paths_read(const char *xml, struct arena *a)
+{
+    [[gnu::cleanup(arena_release)]] struct arena tree = {};
+    const struct xml *domain = xml_parse(xml, &tree, nullptr);
+    struct list l = {.arena = a};
+
+    add_uefi_variables(&l, xml_find(domain, "os"), xml_text(xml_find(domain, "name")));
+    /* The default directory of a TPM is named after the UUID, which is unique. */
+    for (const struct xml *e = xml_find(domain, "devices/tpm"); e != nullptr; e = xml_next(e))
+        if (xml_is(xml_find(e, "backend"), "type", "emulator"))
+            add_path(&l, xml_get(xml_find(e, "backend/source"), "path"), PATH_WRITTEN);
+    for (const struct xml *e = xml_find(domain, "devices/disk"); e != nullptr; e = xml_next(e))
+        add_storage(&l, e, use_of_disk(e));
+    return l.first;
+}
+
+const struct guest_path *guest_paths_of(const struct resource *r)
+{
+    const struct held_guest *h = r != nullptr ? resource_held_guest(r) : nullptr;
+
+    if (h == nullptr)
+        return nullptr;
+    struct guest_path_cache *cache = (struct guest_path_cache *)&h->path_cache;
+
+    if (cache->version != held_guest_newest(h)->number) {
+        arena_release(&cache->arena);
+        cache->version = held_guest_newest(h)->number;
+        cache->first = guest_paths_read(held_guest_newest(h)->xml, &cache->arena);
+    }
+    return cache->first;
+}
