@@ -23,14 +23,15 @@ static struct value read_clone_roles(struct routine *r, const struct value *reso
 }
 
 /* Score how many clone instances are promoted or promotable. Which ones does not matter, because
- * some agents pass a single promotion score from standby to standby. */
+ * some agents pass a single promotion score from standby to standby. One promoted instance
+ * outweighs all that could be promoted. */
 static unsigned redundancy_score(const struct value *roles)
 {
     unsigned sum = 0;
 
     VALUE_EACH (role, roles)
         sum += value_is_true(role, "can_take_over") +
-               roles->len * field_equals(role, "role", "promoted");
+               (roles->len + 1) * field_equals(role, "role", "promoted");
     return sum;
 }
 

@@ -923,3 +923,17 @@ def test_version_needs_neither_quorum_nor_a_cluster(op: Operator) -> None:
     assert op.json(f"version --socket {op.cluster.socket('n1')}", 3)["cluster"] is None
     op.cluster.script("start")
     op.run("wait nodes")
+
+
+def test_a_single_copy_is_promoted_again_after_its_rolling_restart(op: Operator) -> None:
+    op.run("group create db --copies all")
+    op.run("resource create db/db-r --type dummy")
+    op.run("resource set db-r PromoteDelay=2000")
+    op.run("resource owners db-r set n1")
+    op.run("group create writer")
+    op.run("resource create writer/role --type promotion Of=db-r")
+    op.run("attribute set master-db-r=10 --node n1")
+    op.run("group online db --wait")
+    op.run("group online writer --node n1 --wait")
+    op.run("resource restart db-r --rolling")
+    assert op.running()["role"] == "n1"
