@@ -48,7 +48,11 @@ uint16_t resource_reservation_tag(const struct resource *r)
 {
     if (!resource_has_disk(r))
         return 0;
-    return r->disk.reserved != NULL ? r->disk.tag : r->group->disk_tag;
+    /* A start whose guard was never reported may have reserved the disk, too. */
+    bool may_be_reserved =
+        r->disk.reserved != NULL || (r->disk.tag != 0 && r->disk.guard == DISK_GUARD_UNKNOWN);
+
+    return may_be_reserved ? r->disk.tag : r->group->disk_tag;
 }
 
 enum disk_guard disk_protection_at_next_start(const struct resource *r)
