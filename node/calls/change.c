@@ -2,11 +2,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/error.h"
 #include "base/format/reason.h"
 #include "base/log/log.h"
 #include "base/memory.h"
+#include "groupmgr/state/resources/claim.h"
 #include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/locks.h"
 #include "net/msgpack.h"
@@ -28,7 +30,7 @@
 #include "node/status/views/move_blockers.h"
 #include "node/status/warnings/startable.h"
 
-enum { LOCK_GLANCE_MS = 500 };
+enum { LOCK_GLANCE_MS = 500, GUEST_LOCK_WAIT_MS = 3000, GUEST_LOCK_POLL_MS = 50 };
 
 struct submitted {
     struct api *api;
@@ -357,9 +359,71 @@ static void on_unmanaged_searched(const struct request *r, const struct check_re
     build_and_submit(r, NULL, NULL, findings);
 }
 
+/* The driver's lock of a guest outlasts libvirt's job until the owner has reported its end. A stop
+ * that meets such a lock therefore waits a moment. It cannot be retried after its refusal, since
+ * the cluster remembers that as the call's reply. */
+struct lock_wait {
+    uv_timer_t timer;
+    struct deferred *call;
+    uint64_t until_ms;
+};
+
+static bool stop_meets_guest_lock(const struct request *r)
+{
+    const struct cluster *c = replica_cluster(r->api->config.replica);
+    const char *name = value_text(r->params, "name");
+    const enum command_kind kind = r->method->command;
+    const struct group *g = nullptr;
+
+    if (kind == COMMAND_GROUP_OFFLINE || kind == COMMAND_GROUP_MOVE)
+        g = cluster_group_by_name(c, name);
+    else if ((kind == COMMAND_RESOURCE_OFFLINE || kind == COMMAND_RESOURCE_RESTART) &&
+             cluster_resource_by_name(c, name) != nullptr)
+        g = cluster_resource_by_name(c, name)->group;
+    const struct resource *locked = g != nullptr ? group_stop_locked_by(g) : nullptr;
+
+    return locked != nullptr && resource_driver_lock(locked) != nullptr &&
+           type_is_virtual_machine(locked->type) &&
+           (value_number(r->params, "flags") & GROUP_OFFLINE_IGNORE_RESOURCE_STATUS) == 0;
+}
+
+static void lock_wait_free(uv_handle_t *timer)
+{
+    struct lock_wait *w = timer->data;
+
+    deferred_free(w->call);
+    free(w);
+}
+
+static void poll_guest_lock(uv_timer_t *timer)
+{
+    const struct lock_wait *w = timer->data;
+    const struct request *r = &w->call->request;
+
+    if (r->api->closing)
+        rpc_reply_error(r->rpc, ERROR_CLUSTER_NODE_SHUTTING_DOWN, nullptr);
+    else if (uv_now(timer->loop) >= w->until_ms || !stop_meets_guest_lock(r))
+        build_and_submit(r, nullptr, nullptr, nullptr);
+    else
+        return;
+    uv_close((uv_handle_t *)timer, lock_wait_free);
+}
+
 void serve_change(const struct request *r)
 {
-    build_and_submit(r, NULL, NULL, NULL);
+    if (!stop_meets_guest_lock(r)) {
+        build_and_submit(r, NULL, NULL, NULL);
+        return;
+    }
+    struct lock_wait *w = xmalloc(sizeof *w);
+    uv_loop_t *loop = r->api->config.loop;
+
+    *w = (struct lock_wait){.timer.data = w,
+                            .call = deferred_new(r),
+                            .until_ms =
+                                uv_now(loop) + MIN(GUEST_LOCK_WAIT_MS, api_timeout(r->params) / 2)};
+    uv_timer_init(loop, &w->timer);
+    uv_timer_start(&w->timer, poll_guest_lock, GUEST_LOCK_POLL_MS, GUEST_LOCK_POLL_MS);
 }
 
 void change_attempt(const struct request *r, const struct type_found *found, struct retry *t)

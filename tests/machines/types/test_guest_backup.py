@@ -38,7 +38,7 @@ def wait_for_warning(host: Host, present: bool = True) -> None:
 
 
 def wait_until_unlocked(host: Host) -> None:
-    """The driver's lock outlasts a backup by a moment, and would refuse a stop or a move."""
+    """The driver's lock outlasts a backup, on a slow machine by more than a stop waits for."""
     wait_for(lambda: not host.ask("resource", "show", "guest")["locks"], "the lock has ended", 60)
 
 

@@ -803,6 +803,18 @@ def test_a_backup_locks_the_guest_until_it_ends_or_the_flag_aborts_it(nodes, vm)
     assert vm.places() == ["n2"] and vm.boots() == 1
 
 
+@long
+def test_a_stop_waits_for_the_lock_of_a_backup_that_has_ended(vm):
+    vm.online()
+    begin_backup(vm)
+    wait_for_lock(vm, "a backup")
+    (driver,) = vm.drivers()
+    vm.n1.sh(f"""kill -STOP {driver}; virsh domjobabort {vm.name}
+                 (sleep 0.5; kill -CONT {driver}) >/dev/null 2>&1 &
+                 holdfast group offline {vm.group} --set vm=turn-off --wait""")
+    assert vm.places() == []
+
+
 def test_an_adopted_guest_is_locked_and_the_flag_lets_it_shut_down(vm):
     vm.virsh(f"create {vm.xml}")
     begin_backup(vm)
