@@ -1,5 +1,6 @@
 #include "groupmgr/commands/attributes.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "groupmgr/commands/handlers.h"
@@ -25,6 +26,31 @@ void attributes_on_node_properties_set(struct cluster *c, struct node_record *n,
         election_on_attribute_change(c, NULL);
         return;
     }
+}
+
+/* Takes `was_met`, the results of the requirements before the change. */
+static void on_node_attribute_changed(struct cluster *c, struct node_record *n, const char *name,
+                                      bool *was_met)
+{
+    requirements_apply_changes(c, n, was_met);
+    tracking_on_attribute_change(c, name);
+    election_on_attribute_change(c, name);
+}
+
+void attributes_on_stop_held_up(struct cluster *c, const struct resource *r)
+{
+    struct node_record *n = group_record(r->group)->owner;
+    char name[sizeof SCORE_PREFIX + NAME_BYTES_MAX];
+
+    if (!resource_fences_old_primary(r->original))
+        return;
+    snprintf(name, sizeof name, SCORE_PREFIX "%s", r->original->name);
+    if (attribute_find(c, n, name, ATTRIBUTE_REBOOT) == nullptr)
+        return;
+    bool *was_met = save_requirement_results(c, n);
+
+    attribute_remove(c, n, name, ATTRIBUTE_REBOOT);
+    on_node_attribute_changed(c, n, name, was_met);
 }
 
 static const struct attribute *find_attribute_of_command(const struct cluster *c,
@@ -142,8 +168,6 @@ uint32_t apply_attribute_write(struct cluster *c, const struct command *cmd, str
     /* Record no event for agents: some write at every health check, and would flood the events. */
     if (cmd->attribute.writer == 0)
         node_note(c, n, CAUSE_CONFIGURED, cmd->name);
-    requirements_apply_changes(c, n, was_met);
-    tracking_on_attribute_change(c, cmd->name);
-    election_on_attribute_change(c, cmd->name);
+    on_node_attribute_changed(c, n, cmd->name, was_met);
     return 0;
 }

@@ -13,5 +13,8 @@
 
 void attributes_on_node_properties_set(struct cluster *c, struct node_record *n,
                                        const struct property_list *properties);
+/* Delete the promotion score of a copy of PostgreSQL that cannot be killed. Its driver is gone, and
+ * the score would keep the promotion on a node that cannot start it. */
+void attributes_on_stop_held_up(struct cluster *c, const struct resource *r);
 
 #endif

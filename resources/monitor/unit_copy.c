@@ -11,10 +11,16 @@
 /* OCF agents set promotion scores in their monitor action, so check soon after a role change. */
 enum { CHECK_SOON_MS = 1000 };
 
+/* Return whether `u` has outlived its kill, and is of a type whose former primary does no harm. */
+static bool is_harmless_remnant(const struct unit *u)
+{
+    return u->life->context.type->suspends_promoted && u->terminated && u->obstacle != nullptr;
+}
+
 bool unit_is_promoted(const struct unit *u)
 {
     return unit_is_live(u) && u->life->ops->is_promoted != NULL &&
-           u->life->ops->is_promoted(u->handler);
+           u->life->ops->is_promoted(u->handler) && !is_harmless_remnant(u);
 }
 
 bool unit_takes_notifications(const struct unit *u)

@@ -30,6 +30,7 @@ void unit_on_stop_blocked(const char *text, void *data)
     free(u->obstacle);
     u->obstacle = obstacle;
     u->env->changed(u, u->env->data);
+    unit_update_role(u);
 }
 
 static void unit_on_slow_stop(void *data)

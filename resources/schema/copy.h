@@ -4,7 +4,8 @@
  * or its run is over, and its promotion does not stop before that (monitor/unit_promotion.c). If it
  * still counts as promoted `budget_ms` after lease expiry, its processes are killed, by the monitor
  * or by the guardian (guardian/child_lease.c). The other nodes wait for that long. The
- * exception is a copy whose type has `suspends_promoted`: it may be frozen instead. */
+ * exception is a copy whose type has `suspends_promoted`: it may be frozen instead, and it no
+ * longer counts as promoted once it has been killed and does not exit. */
 #ifndef HOLDFAST_RESOURCES_SCHEMA_COPY_H
 #define HOLDFAST_RESOURCES_SCHEMA_COPY_H
 

@@ -91,7 +91,7 @@ $(call sim_objects,$(filter-out $(SIM_COMPILED),$(SIM_SOURCES))): $(BUILD)/sim/%
 # variables go into one section, which is swapped between the nodes: sanitizers do not allow that.
 DATABASE_DRIVER := $(addprefix $(BUILD)/database/, \
     $(addsuffix .o,$(addprefix backups/,archive archive_ledger archive_push archive_room \
-    archive_watch archiver spool) cluster driver primary promotion recovery repairs/repair round rules shutdown \
+    archive_watch archiver spool) cluster cutoff driver primary promotion recovery repairs/repair round rules shutdown \
     slots/retention standby state waiting))
 $(call test_program,sim-database,sim/database/*.c sim/rng.c sim/excuse.c, \
     $(DATABASE_DRIVER) $(NET) $(BASE))

@@ -11,7 +11,8 @@ enum style style_of_state(const char *state)
     if (strcmp(state, "Online") == 0 || strcmp(state, "Up") == 0)
         return STYLE_GOOD;
     if (strcmp(state, "Failed") == 0 || strcmp(state, "Down") == 0 ||
-        strcmp(state, "Unreachable") == 0 || strcmp(state, "Partitioned") == 0)
+        strcmp(state, "Unreachable") == 0 || strcmp(state, "Partitioned") == 0 ||
+        strcmp(state, "Stalled") == 0)
         return STYLE_BAD;
     if (len >= 7 && strcmp(state + len - 7, "Pending") == 0)
         return STYLE_BUSY;

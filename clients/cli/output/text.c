@@ -71,6 +71,8 @@ const char *text_state_as_known(struct arena *a, const struct value *v, const ch
 {
     const char *state = text_state(a, v, key);
 
+    if (value_is_true(v, "commits_wait") && strcmp(state, "Online") == 0)
+        state = "Stalled";
     return outdated ? arena_printf(a, "was %s", state) : state;
 }
 

@@ -513,6 +513,7 @@ declare namespace answers {
         FailoverThreshold?: number;
         FailoverPeriod?: number;
         obstacle?: Obstacle;
+        commits_wait?: boolean;
         locks?: Lock[];
         may_still_run?: boolean;
         ending_at_ms?: number;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/commands/attributes.h"
 #include "groupmgr/commands/groups/resource.h"
 #include "groupmgr/commands/handlers.h"
 #include "groupmgr/rules/calls/call_watch.h"
@@ -146,8 +147,10 @@ static void report_obstacle(struct cluster *c, struct resource_record *r, const 
     free(r->resource.obstacle);
     r->resource.obstacle = xstrdup(text);
     digest_touch(c, &r->tracked);
-    if (first && text != NULL)
-        resource_note(c, r, CAUSE_END_HELD_UP);
+    if (!first || text == NULL)
+        return;
+    resource_note(c, r, CAUSE_END_HELD_UP);
+    attributes_on_stop_held_up(c, &r->resource);
 }
 
 static void report_notice(struct cluster *c, struct resource_record *r, const struct report *report)

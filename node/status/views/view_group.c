@@ -12,6 +12,7 @@
 #include "node/status/views/move_blockers.h"
 #include "node/status/views/next_steps.h"
 #include "node/status/views/parts.h"
+#include "node/status/views/view_role.h"
 #include "node/status/views/view_set.h"
 
 static const struct bit_name status_names[] = {
@@ -270,6 +271,8 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
                  view_group_may_still_run(v, g) || group_may_run_on_lost_node(g));
     view_failovers_used_up(v, g, s);
     view_obstacle(g, s);
+    if (find_primary_with_waiting_commits(v->cluster, g) != nullptr)
+        sink_kv_bool(s, "commits_wait", true);
     view_group_locks(v, g, s);
     view_node_names(v, "preferred", g->preferred, g->preferred_count, s);
     view_dependencies(g, s);

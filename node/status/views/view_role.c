@@ -61,6 +61,8 @@ const char *replication_text(const struct cluster *c, const struct resource *r, 
     int64_t timeline = get_replication_status_number(c, r, "timeline");
     int64_t lag = get_replication_status_number(c, r, "lag_bytes"), mib = lag >> 20;
 
+    if (role[0] != '\0' && r->obstacle != nullptr) /* The report is older than the kill. */
+        return "cannot be stopped";
     if (role[0] == '\0')
         return copy_is_standby(r) ? readiness : NULL;
     if (strcmp(role, "cloning") == 0)

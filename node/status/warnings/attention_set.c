@@ -95,7 +95,7 @@ static void describe_waiting_commits(const struct finder *f, const struct fold *
 {
     describe_replication_problem(
         f, fold, find_primary_with_waiting_commits(f->facts->cluster, fold->oldest.group),
-        "has too few standbys to confirm its commits", item);
+        "hangs, or has too few standbys to confirm its commits", item);
 }
 
 const struct group_rule attention_commits_rule = {

@@ -199,7 +199,7 @@ const char *cluster_delete_command(struct instance *in, const char *prefix)
 
 /* ------------------------------------------------------------------ writing */
 
-enum scope { OF_CLUSTER, OF_INCARNATION, OF_NODE };
+enum scope { OF_CLUSTER, OF_INCARNATION, OF_NODE, OF_PRIMARY_INCARNATION };
 
 /* `value` "" deletes the attribute. `ret_index` gets the index of the write, if one was needed. */
 static bool commit_attribute(struct instance *in, enum scope scope, const char *prefix,
@@ -209,15 +209,16 @@ static bool commit_attribute(struct instance *in, enum scope scope, const char *
 
     if (answer == NULL || holds_lease_expiry_ms(in->d->holds) != 0)
         return false;
-    const char *old =
-        get_attribute(in, scope == OF_CLUSTER ? answer : get_local_instance(in), prefix);
+    unsigned copy = scope == OF_PRIMARY_INCARNATION ? in->view.record.primary : in->view.self;
+    const char *old = get_attribute(
+        in, scope == OF_CLUSTER ? answer : &value_get(answer, "copies")->items[copy], prefix);
 
     if (strcmp(old, value) == 0)
         return true;
     struct sink *out = message_begin_map(&params);
     sink_kv_str(out, "name", attribute_name(in, prefix));
-    sink_kv_str(out, "node", scope == OF_CLUSTER ? NULL : in->d->node);
-    sink_kv_str(out, "lifetime", scope == OF_INCARNATION ? "reboot" : "forever");
+    sink_kv_str(out, "node", scope == OF_CLUSTER ? NULL : in->view.copies[copy].node);
+    sink_kv_str(out, "lifetime", scope == OF_CLUSTER || scope == OF_NODE ? "forever" : "reboot");
     sink_kv_str(out, "if_value", old);
     sink_kv_str(out, "writer", in->d->node);
     sink_kv_uint(out, "incarnation", value_number(answer, "incarnation"));
@@ -301,6 +302,13 @@ bool cluster_write_score(struct instance *in, unsigned score)
         strcmp(get_attribute(in, get_local_instance(in), SCORE_PREFIX), text) != 0)
         write_attribute(in, OF_NODE, SCORE_PREFIX, "");
     return is_written;
+}
+
+bool cluster_delete_score_of_primary(struct instance *in)
+{
+    uint64_t index = 0;
+
+    return commit_attribute(in, OF_PRIMARY_INCARNATION, SCORE_PREFIX, "", &index);
 }
 
 void cluster_delete_score_and_status(struct instance *in)

@@ -42,6 +42,8 @@ bool cluster_write_replication_record(struct instance *in, struct record r);
 bool cluster_write_password(struct instance *in, const char *password);
 bool cluster_publish_own_status(struct instance *in);
 bool cluster_write_score(struct instance *in, unsigned score); /* 0 deletes the promotion score. */
+/* Delete the score of the record's primary, which must run. Does not reload the cluster state. */
+bool cluster_delete_score_of_primary(struct instance *in);
 /* Commit the primary's WAL position (0: none) without reloading the cluster state. A node whose
  * disk hangs never applies the write, and without that state the driver cannot detect a hang. */
 bool cluster_write_primary_position(struct instance *in, uint64_t position);

@@ -20,6 +20,7 @@ enum {
     GRACE_MS = 3000, /* How long commits keep waiting for a standby that stopped streaming. */
     RELOAD_MS = 50,  /* Time for each server process to read a reloaded setting. */
     WAITING_MS = 2000,
+    TRIAL_MS = 1000, /* Writers that flush no WAL for this long cause a trial commit. */
     BUSY_MS = 2000,
     ADMIT_EVERY_MS = 5000,
     CHECKPOINT_EVERY_MS = 400,
@@ -34,13 +35,14 @@ enum {
  * pg_stat_replication reads pg_authid, and a lost standby must be dropped while that is locked. */
 static const char status_query[] =
     "SELECT pg_current_wal_flush_lsn() AS flushed, "
+    "pg_snapshot_xmax(pg_current_snapshot()) AS ended, "
     "current_setting('synchronous_standby_names') AS setting, a.*, r.application_name, "
     "r.pid AS sender, coalesce(r.usesysid = a.own_role, false) AS is_own, "
     "r.state = 'streaming' AS streams, r.flush_lsn, r.sync_priority > 0 AS counts FROM (SELECT "
     "to_regrole('" REPLICATION_USER "')::oid AS own_role, "
     "bool_or(wait_event = 'SyncRep') AS commits_wait, "
-    "bool_or(lower(wait_event) IN ('walwrite', 'walsync', 'walinitwrite', 'walinitsync')) AS "
-    "writes, "
+    "bool_or(backend_xid IS NOT NULL AND state NOT LIKE 'idle%' OR "
+    "backend_type = 'walwriter' AND wait_event_type <> 'Activity') AS writes, "
     "bool_or(wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay')) AS checkpointer_rests "
     "FROM pg_stat_get_activity(NULL)) a LEFT JOIN (pg_stat_get_wal_senders() JOIN "
     "(SELECT pid, usesysid, application_name FROM pg_stat_get_activity(NULL)) s USING (pid)) r ON "
@@ -58,6 +60,7 @@ static const char create_user_query[] =
 
 struct facts {
     uint64_t flushed;
+    uint64_t ended; /* The ID that follows that of the newest transaction that has ended. */
     struct standbys setting;
     uint64_t streaming;
     uint64_t positions[COPIES_MAX]; /* Of the standbys that stream. */
@@ -81,6 +84,9 @@ static struct {
     struct standbys confirming;
     uint64_t settled_ms, barrier;
     uint64_t flushed, flowed_ms;      /* Flushed WAL position; when it last grew or was idle. */
+    uint64_t ended, ended_ms;         /* As in struct facts; when it last grew or was idle. */
+    uint64_t stuck_ms;                /* See primary_stuck_ms(). */
+    uint64_t supported_ms;            /* When a recorded standby last streamed; 0: none has. */
     uint64_t acknowledged, served_ms; /* Sum of the standbys' positions; when they last kept up. */
     uint64_t had_standby_ms;          /* When the replication record last listed a standby. */
 } primary;
@@ -89,9 +95,9 @@ static void reset_grace_periods(void)
 {
     for (unsigned i = 0; i < COPIES_MAX; i++)
         primary.streamed_ms[i] = primary.answered_ms[i] = clock_boot_ms();
-    primary.flowed_ms = driver_clock_ms();
+    primary.flowed_ms = primary.ended_ms = driver_clock_ms();
     primary.served_ms = clock_boot_ms();
-    primary.settled_ms = primary.barrier = 0;
+    primary.settled_ms = primary.barrier = primary.stuck_ms = 0;
 }
 
 void primary_start_managing(struct instance *in)
@@ -99,6 +105,7 @@ void primary_start_managing(struct instance *in)
     reset_grace_periods();
     primary.changed_ms = primary.had_standby_ms = primary.reached_ms = clock_boot_ms();
     primary.has_checkpoint = false;
+    primary.supported_ms = 0;
     primary.managed_ms = clock_boot_ms();
     in->report = (struct copy_report){.role = ROLE_PRIMARY,
                                       .restart = in->report.restart,
@@ -107,9 +114,9 @@ void primary_start_managing(struct instance *in)
     directory_refresh_state(in);
 }
 
-uint64_t primary_wal_stalled_ms(void)
+uint64_t primary_stuck_ms(void)
 {
-    return counted_ms(primary.flowed_ms);
+    return primary.stuck_ms;
 }
 
 uint64_t primary_wal_position(void)
@@ -154,6 +161,7 @@ static bool query_primary_status(struct instance *in, struct facts *ret)
     primary.queried_ms = clock_boot_ms();
     *ret =
         (struct facts){.flushed = wal_position_parse(sql_text(s, 0, "flushed")),
+                       .ended = sql_number(s, 0, "ended"),
                        .setting = standbys_parse(&in->view, sql_text(s, 0, "setting"), &in->arena),
                        .commits_wait = sql_is_true(s, 0, "commits_wait"),
                        .writes = sql_is_true(s, 0, "writes"),
@@ -284,6 +292,23 @@ static void store_standbys_if_caught_up(struct instance *in, const struct facts 
         record_sync_standbys(in, desired, (struct standbys){0});
 }
 
+/* Return whether the primary must not go on alone yet. If its own node is at fault, the standbys
+ * will depose it (cutoff.h), but only for as long as the record lists them. */
+static bool awaits_verdict_of_standbys(struct instance *in)
+{
+    const struct view *v = &in->view;
+    uint64_t alone_ms = elapsed_ms(primary.supported_ms);
+
+    if (v->record.standbys.quorum == 0 || __builtin_popcountll(rules_near_standbys(v)) < 2 ||
+        driver_in_maintenance() || primary.supported_ms == 0 ||
+        alone_ms > 2 * (GRACE_MS + (uint64_t)instance_get_numeric_property(in, "HangTimeout")))
+        return false;
+    if (alone_ms < 2 * GRACE_MS || rules_has_cut_off_standby(v))
+        return true;
+    /* A node with a bad link may have an old view. After a write, it has the standbys' reports. */
+    return !cluster_write_replication_record(in, v->record) || rules_has_cut_off_standby(v);
+}
+
 static const char *reconcile_standbys(struct instance *in, const struct facts *f)
 {
     const struct standbys desired = compute_desired_standbys(in, f);
@@ -295,7 +320,11 @@ static const char *reconcile_standbys(struct instance *in, const struct facts *f
         record_sync_standbys(in, in->view.record.standbys, (struct standbys){0});
         return NULL;
     }
+    if ((f->streaming & in->view.record.standbys.members) != 0)
+        primary.supported_ms = clock_boot_ms();
     if (is_set && standbys_equal(in->view.record.standbys, desired))
+        return NULL;
+    if (standbys_equal(desired, (struct standbys){0}) && awaits_verdict_of_standbys(in))
         return NULL;
     in->is_busy |= elapsed_ms(primary.changed_ms) < BUSY_MS;
     if (!is_set)
@@ -352,14 +381,11 @@ static void report_replication_state(struct instance *in, const struct facts *f)
 
     for (unsigned i = 0; i < v->count; i++)
         acknowledged += (members & COPY_BIT(i)) != 0 ? f->positions[i] : 0;
-    if (!f->writes || f->flushed != primary.flushed)
-        primary.flowed_ms = driver_clock_ms();
     if ((uint64_t)__builtin_popcountll(members) >= f->setting.quorum &&
         (!f->commits_wait || acknowledged != primary.acknowledged))
         primary.served_ms = clock_boot_ms();
     if (v->record.standbys.members != 0 || v->count == 1)
         primary.had_standby_ms = clock_boot_ms();
-    primary.flushed = f->flushed;
     primary.acknowledged = acknowledged;
     in->report.waiting = elapsed_ms(primary.served_ms) > WAITING_MS;
     notice_warn(TOPIC_REPLICATION,
@@ -372,6 +398,29 @@ static void report_replication_state(struct instance *in, const struct facts *f)
 }
 
 /* -------------------------------------------------------------- reconciling */
+
+/* Writers that get nowhere may only wait for a lock, or compute. A trial commit tells that from a
+ * server that cannot commit. It needs only the WAL, so the disks of the tables are judged by the
+ * processes that wait for them. Returns false if the trial has not ended. */
+static bool watch_commits(struct instance *in, const struct facts *f)
+{
+    if (!f->writes || f->flushed != primary.flushed)
+        primary.flowed_ms = driver_clock_ms();
+    if (!f->writes || f->ended != primary.ended) {
+        primary.ended_ms = driver_clock_ms();
+        primary.stuck_ms = 0;
+    }
+    primary.flushed = f->flushed;
+    primary.ended = f->ended;
+    if (counted_ms(primary.flowed_ms) < TRIAL_MS)
+        return true;
+    uint64_t stuck_ms = server_stuck_ms(in), id = server_try_commit(in);
+
+    primary.stuck_ms = MIN(stuck_ms, counted_ms(primary.ended_ms));
+    primary.flowed_ms = driver_clock_ms();
+    primary.ended = MAX(primary.ended, id + 1);
+    return id != 0;
+}
 
 /* Rewrite the cluster's record of the primary: to finish a promotion, to let standbys that stopped
  * receiving WAL for a promotion stream again, because an operator has deleted it, or because it
@@ -453,6 +502,8 @@ enum driver_outcome primary_reconcile(struct instance *in)
     if (v->count == 0) /* Reloading the cluster state after a write has failed. */
         return DRIVER_DONE;
     report_replication_state(in, &f);
+    if (!watch_commits(in, &f)) /* The driver's own writes could hang on the same disk. */
+        return DRIVER_DONE;
     ensure_replication_user(in);
     upkeep_sync_configuration(in, false);
     if (v->count == 0)

@@ -7,6 +7,7 @@
 #include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/clients/status_port.h"
 #include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/cutoff.h"
 #include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/primary.h"
 #include "resources/types/postgresql/server.h"
@@ -32,8 +33,11 @@ static void update_status_from_database(struct instance *in)
     in->view.copies[in->view.self].report = in->report;
 }
 
-static enum fitness assess_promotion_fitness(struct instance *in)
+static enum fitness assess_promotion_fitness(struct instance *in, uint64_t silence_ms)
 {
+    if (in->report.role == ROLE_PRIMARY &&
+        silence_ms > instance_get_numeric_property(in, "HangTimeout"))
+        return FITNESS_HUNG;
     if (in->is_behind)
         return FITNESS_BEHIND;
     if (directory_is_full(in))
@@ -45,15 +49,15 @@ static enum fitness assess_promotion_fitness(struct instance *in)
 static uint64_t server_hang_ms(struct instance *in)
 {
     if (in->report.role == ROLE_PRIMARY)
-        return MAX(server_unresponsive_ms(in), in->view.count > 0 ? primary_wal_stalled_ms() : 0);
+        return MAX(server_unresponsive_ms(in), in->view.count > 0 ? primary_stuck_ms() : 0);
     if (!server_is_tracked() || server_is_recovering() || in->report.role < ROLE_STARTING)
         return 0;
     return server_unresponsive_ms(in);
 }
 
-static enum driver_outcome check_server_health(struct instance *in, enum fitness fitness)
+static enum driver_outcome check_server_health(struct instance *in, enum fitness fitness,
+                                               uint64_t silence_ms)
 {
-    uint64_t silence_ms = server_hang_ms(in);
     const char *replaced = directory_describe_old_data_dirs(in), *text = NULL;
 
     if (silence_ms > SILENCE_SHOWN_MS)
@@ -162,14 +166,19 @@ static enum driver_outcome reconcile_copy(struct instance *in, const struct copy
     /* The setting that locks the driver out may have been corrected. */
     if (in->view.count > 0 && server_is_tracked() && server_last_query_error() != NULL)
         upkeep_sync_configuration(in, false);
-    enum fitness fitness = assess_promotion_fitness(in);
+    uint64_t silence_ms = server_hang_ms(in);
+    enum fitness fitness = assess_promotion_fitness(in, silence_ms);
     /* A promotion on a full disk would only interrupt the archiving that makes room. */
     bool makes_room = fitness == FITNESS_DISK_FULL && archive_needs_this_copy();
 
+    if (in->report.role == ROLE_PRIMARY)
+        in->report.waiting |= silence_ms > SILENCE_SHOWN_MS;
+    else if (in->view.count > 0)
+        cutoff_reconcile(in);
     update_status_from_database(in);
     if (cluster_publish_own_status(in))
         cluster_write_score(in, makes_room ? 0 : rules_promotion_score(&in->view, fitness));
-    return check_server_health(in, fitness);
+    return check_server_health(in, fitness, silence_ms);
 }
 
 enum driver_outcome reconcile_pg_instance(struct instance *in, const struct copy *source)

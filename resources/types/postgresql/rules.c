@@ -105,6 +105,33 @@ bool rules_may_follow_primary(const struct view *v)
            !has_stopped_receiving_wal(v, &v->copies[v->self]);
 }
 
+static bool is_near_standby(const struct view *v, const struct copy *c)
+{
+    return is_standby(v, c) && !c->is_distant;
+}
+
+uint64_t rules_near_standbys(const struct view *v)
+{
+    return select_copies(v, is_near_standby);
+}
+
+static bool is_cut_off(const struct view *v, const struct copy *c)
+{
+    return is_near_standby(v, c) && c->report.is_cut_off != 0;
+}
+
+bool rules_has_cut_off_standby(const struct view *v)
+{
+    return select_copies(v, is_cut_off) != 0;
+}
+
+bool rules_primary_is_cut_off(const struct view *v)
+{
+    const struct standbys *s = &v->record.standbys;
+
+    return count_copies(s->members & ~select_copies(v, is_cut_off)) < s->quorum;
+}
+
 bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t position)
 {
     uint64_t fork = history_fork_position(history, timeline);
@@ -217,18 +244,30 @@ uint64_t rules_data_loss_consent_value(const struct view *v)
     return v->record.version != 0 ? v->record.version : 1;
 }
 
+/* Invariant 9. */
+static bool asynchronous_primary_hangs(const struct view *v)
+{
+    const struct record *r = &v->record;
+    const struct copy *primary = &v->copies[r->primary];
+
+    return (r->standbys.is_lossy != 0 || r->handover.standbys.is_lossy != 0) &&
+           primary->report.role == ROLE_PRIMARY &&
+           (primary->report.waiting != 0 || !primary->is_promoted);
+}
+
 enum eligibility rules_promotion_eligibility(const struct view *v)
 {
     const struct copy *self = &v->copies[v->self];
     uint64_t standbys = select_copies(v, is_standby) & v->record.standbys.members;
     bool is_proof = v->record.version != 0 && !rules_record_is_outdated(v);
+    bool may_succeed = is_proof && !asynchronous_primary_hangs(v);
 
     if (v->record.version == 0 && may_become_first_primary(v))
         return ELIGIBLE_BOOTSTRAP;
-    if (is_proof && (standbys & COPY_BIT(v->self)) != 0 &&
+    if (may_succeed && (standbys & COPY_BIT(v->self)) != 0 &&
         overlaps_every_commit_quorum(v->record.standbys, standbys))
         return ELIGIBLE_STANDBY;
-    if (is_proof && is_heir(v))
+    if (may_succeed && is_heir(v))
         return ELIGIBLE_HEIR;
     if (self->accepts_loss == rules_data_loss_consent_value(v) &&
         (node_has_database(v, self) || is_restored(v, self)) && !rules_primary_is_running(v))
@@ -298,11 +337,12 @@ static unsigned standby_score(const struct view *v)
 
 unsigned rules_promotion_score(const struct view *v, enum fitness fitness)
 {
-    /* A primary with a full disk resigns (score 0), but only if a standby can take over. */
+    bool should_resign = fitness == FITNESS_DISK_FULL ||
+                         (fitness == FITNESS_HUNG && v->record.standbys.is_lossy == 0);
+
+    /* A primary resigns (score 0) only if a standby can take over. */
     if (own_status(v)->role == ROLE_PRIMARY)
-        return fitness == FITNESS_DISK_FULL && select_copies(v, other_node_has_score) != 0
-                   ? 0
-                   : SCORE_PRIMARY;
+        return should_resign && select_copies(v, other_node_has_score) != 0 ? 0 : SCORE_PRIMARY;
     switch (rules_promotion_eligibility(v)) {
     case ELIGIBLE_FORCED:
         return SCORE_FORCED;

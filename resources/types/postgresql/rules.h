@@ -32,7 +32,11 @@
  *    same timeline number again. So the lost primary must have archived nothing, and each copy that
  *    knows its timeline is set aside.
  * 8. A forced recovery of the cluster may bring back an earlier record. So a record of an earlier
- *    epoch proves nothing, and the next promotion is a forced one. */
+ *    epoch proves nothing, and the next promotion is a forced one.
+ * 9. Deposing a primary loses no commit, although its server may never stop, or may go on later.
+ *    A primary is deposed only by the loss of its score, which proves nothing: invariant 2 still
+ *    decides who follows. It does not cover an asynchronous standby. So such a standby is not
+ *    promoted while the primary's copy runs and hangs, or runs and has lost the promotion. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 
@@ -52,6 +56,12 @@ bool rules_may_adopt_lineage(const struct view *v, uint64_t lineage, uint64_t ti
 /* Return whether the cluster state allows this copy to connect to the primary. If not, the copy
  * must stop receiving WAL, and should then report that it is fenced. */
 bool rules_may_follow_primary(const struct view *v);
+/* Get the standbys that answer their drivers on the primary's timeline, and are not distant. */
+uint64_t rules_near_standbys(const struct view *v);
+/* Return whether a standby reports that it is cut off from the primary: cutoff.h. */
+bool rules_has_cut_off_standby(const struct view *v);
+/* Return whether so many standbys report it that no commit can succeed. */
+bool rules_primary_is_cut_off(const struct view *v);
 /* Return whether WAL that ends at `position` of `timeline` is a part of the history of a later
  * timeline, whose history file has the text `history`. */
 bool rules_wal_is_in_history(const char *history, uint64_t timeline, uint64_t position);
@@ -88,6 +98,7 @@ enum fitness {
     FITNESS_GOOD,
     FITNESS_FAILED,    /* The copy's last start as the primary did not finish. */
     FITNESS_DISK_FULL, /* The copy would fail soon as the primary. */
+    FITNESS_HUNG,      /* The primary has been unable to commit for HangTimeout. */
     FITNESS_BEHIND,    /* The last primary lacks WAL that it had: its disk was restored. */
 };
 /* Get this copy's promotion score; 0: none. It only guides placement; promotion checks again. */

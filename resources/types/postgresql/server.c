@@ -53,8 +53,9 @@ static struct {
     off_t log_from;
     struct session session, probe;
     uint64_t alive_ms, probed_ms, worked_ms; /* By driver_clock_ms(). */
-    uint64_t work;  /* The last value of read_server_progress_counter(), to detect a hang. */
-    pid_t receiver; /* The WAL receiver at the last look. */
+    uint64_t commit_ms; /* When the last trial commit began, if it has timed out; else 0. */
+    uint64_t work;      /* The last value of read_server_progress_counter(), to detect a hang. */
+    pid_t receiver;     /* The WAL receiver at the last look. */
     uint64_t receiver_since_ms;
     uint64_t furthest_segment; /* The last WAL segment that the startup process has asked for. */
     bool is_recovering, refuses, has_lock_timeout;
@@ -94,7 +95,7 @@ static void track_server(pid_t pid, int process)
     server.alive_ms = server.probed_ms = server.worked_ms = driver_clock_ms();
     server.is_recovering = true;
     server.refuses = false;
-    server.furthest_segment = 0;
+    server.furthest_segment = server.commit_ms = 0;
     memset(&lock, 0, sizeof lock);
     driver_watch_fd(process);
     driver_report_pid(pid);
@@ -568,6 +569,8 @@ struct session *server_query(struct instance *in, const char *query)
 
     if (outcome == SQL_SILENT) /* More queries may time out before the round judges the server. */
         driver_keep_clock_sampling(SUSPICION_MS);
+    else
+        server.commit_ms = 0;
     server.is_recovering = ping == PQPING_REJECT;
     bool is_blocked = outcome == SQL_FAILED && sql_has_met_lock(&server.session);
 
@@ -624,7 +627,26 @@ uint64_t server_unresponsive_ms(struct instance *in)
     uint64_t unprobed_ms = is_answered ? 0 : counted_ms(server.probed_ms + PROBE_EVERY_MS);
     uint64_t inactive_ms = ms_without_activity(in);
 
+    if (server.commit_ms != 0 && server.session.answered_ms <= server.commit_ms)
+        inactive_ms = counted_ms(server.commit_ms); /* A checkpoint does not excuse this wait. */
     return MAX(unprobed_ms, inactive_ms);
+}
+
+uint64_t server_try_commit(struct instance *in)
+{
+    uint64_t begin_ms = driver_clock_ms();
+    /* A transaction that has written no WAL would commit without a flush. */
+    const struct session *s = server_query(
+        in, "SELECT pg_current_xact_id() AS id, pg_logical_emit_message(true, 'holdfast', '')");
+
+    if (s == NULL && server.session.conn != NULL && !sql_is_idle(&server.session))
+        server.commit_ms = begin_ms;
+    return s != NULL ? sql_number(s, 0, "id") : 0;
+}
+
+uint64_t server_stuck_ms(struct instance *in)
+{
+    return lock_waits_survey(in, server.pid, access_superuser(in)).stuck_ms;
 }
 
 void server_request_checkpoint(struct instance *in)
@@ -637,13 +659,14 @@ void server_request_checkpoint(struct instance *in)
     sql_close(&once);
 }
 
-void server_checkpoint(struct instance *in)
+bool server_checkpoint(struct instance *in)
 {
     if (server_query(in, "CHECKPOINT") != NULL)
-        return;
-    while (server_is_making_progress(in, "a checkpoint") &&
-           sql_await(&server.session, QUERY_MS) == SQL_SILENT)
-        continue;
+        return true;
+    while (sql_await(&server.session, QUERY_MS) == SQL_SILENT)
+        if (!server_is_making_progress(in, "a checkpoint"))
+            return false;
+    return true;
 }
 
 /* ---------------------------------------------------------------- stopping */

@@ -49,8 +49,14 @@ const char *server_session_conninfo(struct instance *in, const char *host, uint3
 /* Run a query as the superuser, for up to 1 s. Returns the session with its result, or NULL. A
  * query that must work while a catalog is locked may read only functions, and must be run often. */
 struct session *server_query(struct instance *in, const char *query);
-/* Run a CHECKPOINT, and wait for as long as it makes progress. */
-void server_checkpoint(struct instance *in);
+/* Commit a transaction that changes no data, and waits for no standby. Returns its ID, or 0 if it
+ * has not ended within 1 s. server_unresponsive_ms() then counts until it has. */
+uint64_t server_try_commit(struct instance *in);
+/* Get the longest time for which a process of the server has been stopped, or in one wait for the
+ * kernel. Only the time counts that these calls have seen. */
+uint64_t server_stuck_ms(struct instance *in);
+/* Run a CHECKPOINT, and wait for as long as it makes progress. Returns false if it hangs. */
+bool server_checkpoint(struct instance *in);
 /* Ask for a checkpoint, and do not wait for it. */
 void server_request_checkpoint(struct instance *in);
 /* Get the error with which an otherwise healthy server refused the last query, or NULL. */

@@ -67,8 +67,9 @@ enum driver_outcome shutdown_server(struct instance *in, enum shutdown_mode mode
     if (!server_is_tracked())
         return DRIVER_DONE;
     /* Checkpoint while clients are still served, so that the shutdown checkpoint is short. */
-    if (is_demotion && mode != SHUTDOWN_IMMEDIATE && !directory_is_full(in))
-        server_checkpoint(in);
+    if (is_demotion && mode != SHUTDOWN_IMMEDIATE && !directory_is_full(in) &&
+        !server_checkpoint(in))
+        return driver_fail(ERROR_RESOURCE_CALL_TIMED_OUT, "the server hangs");
     status_port_withdraw();
     bool has_cut_sessions = mode == SHUTDOWN_SMART && !wait_for_clients(in, is_demotion);
 

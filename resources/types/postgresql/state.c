@@ -17,6 +17,7 @@ static const struct field report_fields[] = {
     {"waiting", offsetof(struct copy_report, waiting)},
     {"synchronous", offsetof(struct copy_report, synchronous)},
     {"refused", offsetof(struct copy_report, refused)},
+    {"cut_off", offsetof(struct copy_report, is_cut_off)},
     {"system", offsetof(struct copy_report, system)},
     {"lineage", offsetof(struct copy_report, lineage)},
     {"fenced", offsetof(struct copy_report, fenced)},

@@ -82,6 +82,9 @@ struct copy_report {
     uint64_t position; /* The end of the copy's WAL; valid only with `fenced`. */
     uint64_t is_exact; /* `position` is the end of a whole WAL record. */
     uint64_t refused;  /* The primary rejects the copy's connections. */
+    /* The standby gets no WAL, and can log in to another standby, but not to the primary. */
+    uint64_t is_cut_off;
+    uint64_t waiting; /* The primary's commits have waited for some seconds. */
     uint64_t protocol;
     uint64_t is_closed; /* New clients cannot log in to the server. */
     uint64_t served[SERVED_PARTS];
@@ -98,7 +101,7 @@ struct copy_report {
     uint64_t
         skipped; /* As in struct database. Only the copy itself needs it: it is not published. */
     /* The members below are for display only. */
-    uint64_t lag_bytes, progress, restart, waiting, synchronous, distant;
+    uint64_t lag_bytes, progress, restart, synchronous, distant;
 };
 
 struct copy {

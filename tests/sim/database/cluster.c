@@ -46,6 +46,7 @@ static unsigned last;
 static struct write {
     uint64_t due_ms; /* 0: the place is free. */
     const struct node *writer;
+    const struct node *owner; /* Of a node's attribute. */
     uint64_t incarnation;
     enum attribute attribute;
     const char *value, *if_value;
@@ -73,7 +74,7 @@ static struct state *append(void)
 static const char **place_of(const struct write *w)
 {
     return w->attribute < REPORT ? &states[last].attributes[w->attribute]
-                                 : &member(w->writer)->attributes[w->attribute];
+                                 : &member(w->owner)->attributes[w->attribute];
 }
 
 static void note_record(const char *text)
@@ -219,6 +220,7 @@ static unsigned propose(const struct node *n, const struct value *params, uint32
     struct write w = {.due_ms = world.now_ms +
                                 (lasts(n->writes_lag_ms) ? between(0, 5000) : delay_ms(20, 500)),
                       .writer = n,
+                      .owner = n,
                       .incarnation = value_number(params, "incarnation"),
                       .value = kept_text(params, "value"),
                       .if_value = kept_text(params, "if_value"),
@@ -227,6 +229,9 @@ static unsigned propose(const struct node *n, const struct value *params, uint32
     while (!value_is_str(value_get(params, "name"), attribute_names[w.attribute]))
         if (++w.attribute == ATTRIBUTE_COUNT)
             fail("the simulation lacks an attribute that the driver writes");
+    EACH_NODE (named)
+        if (value_is_str(value_get(params, "node"), named->name))
+            w.owner = named;
     if (write_count == WRITES_MAX)
         fail("too many writes are on their way");
     writes[write_count++] = w;
@@ -377,7 +382,8 @@ static void elect(void)
         return;
     append()->members[chosen->id].is_promoted = true;
     trace(chosen, "#%u gets the promotion", last);
-    chosen->promotion = chosen->is_online ? PROMOTION_STARTING : PROMOTION_OVER;
+    chosen->promotion =
+        chosen->is_online && !chosen->is_stuck ? PROMOTION_STARTING : PROMOTION_OVER;
     chosen->promotion_index = last;
 }
 
@@ -390,6 +396,8 @@ static void attend(struct node *n)
         append()->members[n->id].runs = n->is_online;
         trace(n, "#%u the copy is %s", last, n->is_online ? "online" : "offline");
     }
+    if (n->is_stuck && member(n)->attributes[SCORE] != NULL)
+        append()->members[n->id].attributes[SCORE] = NULL;
     if (n->promotion == PROMOTION_OVER) {
         append()->members[n->id].is_promoted = false;
         trace(n, "#%u the promotion is offline", last);

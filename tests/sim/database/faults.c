@@ -4,7 +4,7 @@
 
 #include "tests/sim/database/wal.h"
 
-enum { STRIKE_MS = 20000 };
+enum { STRIKE_MS = 20000, HANG_MS = 27000 };
 
 static unsigned kinds;        /* A bit for each fault of this history. */
 static unsigned restlessness; /* How often in a thousand a change is followed by a fault. */
@@ -34,6 +34,7 @@ static void lose_lease(struct node *n)
 static void switch_off(struct node *n, uint64_t boots_ms)
 {
     lose_lease(n);
+    n->server.disk_hangs_ms = 0;
     process_kill_copy(n);
     n->has_power = false;
     n->dies_ms = n->paused_ms = 0;
@@ -99,9 +100,30 @@ static void isolate(struct node *n)
         expel(n);
 }
 
+/* The node keeps its lease, but may hardly reach the leader. */
+static void isolate_for_long(struct node *n)
+{
+    uint64_t until_ms = a_while() + HANG_MS;
+
+    EACH_NODE (other)
+        n->cut_ms[other->id] = until_ms;
+    if (chance(500))
+        n->writes_lag_ms = n->replica_lags_ms = until_ms;
+}
+
+static void hang_disk(struct node *n)
+{
+    if (n->promotion != PROMOTION_ONLINE || !n->server.is_primary || n->server.exit_ms != 0 ||
+        world.record.timeline != n->data.timeline)
+        return;
+    n->server.disk_hangs_ms = a_while() + (chance(800) ? HANG_MS : 0);
+    if (chance(500)) /* The standbys do not catch up meanwhile. */
+        isolate_for_long(n);
+}
+
 static void crash_backend(struct node *n)
 {
-    if (n->server.pid != 0)
+    if (n->server.pid != 0 && !n->is_stuck)
         postgres_crash(n);
 }
 
@@ -172,7 +194,7 @@ static void empty_disk(struct node *n)
 
 static void damage_primary(struct node *n)
 {
-    if (world.record.primary != n->id || !oracle_covers_loss(n))
+    if (world.record.primary != n->id || lasts(n->server.disk_hangs_ms) || !oracle_covers_loss(n))
         return;
     trace(n, "the data is damaged");
     process_kill_copy(n);
@@ -259,6 +281,8 @@ static const struct fault {
     {"many savepoints", open_savepoints, 200, 1000},
     {"switchover to a doomed node", doom_next_primary, 400, 1000},
     {"mode changes", change_mode, 150, 0},
+    {"long isolation", isolate_for_long, 100, 1000},
+    {"disk hangs", hang_disk, 150, 1000},
 };
 
 /* ----------------------------------------------------------------- choosing */

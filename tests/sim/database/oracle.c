@@ -95,9 +95,12 @@ void oracle_on_record(const struct record *former)
     bool is_asynchronous =
         (former->standbys.is_lossy != 0 || former->handover.standbys.is_lossy != 0) &&
         was_asynchronous && former->epoch == world.epoch;
+    const struct node *replaced = &world.nodes[former->primary];
 
     if (oracle_record_is_outdated())
         return;
+    /* Only the loss of an asynchronous primary may lose commits, and a hang is none. */
+    is_asynchronous &= !replaced->is_stuck || !replaced->has_lease;
     if (former->lineage != world.record.lineage)
         oracle_on_lineage(cluster_has_consent(primary()));
     was_asynchronous |= world.mode == REPLICATION_ASYNCHRONOUS;

@@ -226,7 +226,8 @@ void postgres_checkpoint(struct node *n)
 {
     const struct directory *d = &n->data;
 
-    if (!world.has_archive || n->server.pid == 0 || lasts(n->server.ready_ms))
+    if (!world.has_archive || n->server.pid == 0 || lasts(n->server.ready_ms) ||
+        lasts(n->server.disk_hangs_ms))
         return;
     if (n->server.is_primary) {
         write_checkpoint(n);
@@ -431,7 +432,7 @@ static void tend_primary(struct node *n)
 {
     struct server *s = &n->server;
 
-    if (s->exit_ms == 0 && chance(world.load) && !write_record(n, true))
+    if (s->exit_ms == 0 && !lasts(s->disk_hangs_ms) && chance(world.load) && !write_record(n, true))
         return;
     repository_run_archiver(n);
     EACH_NODE (standby) {

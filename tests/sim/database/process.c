@@ -66,12 +66,17 @@ void process_start(struct node *n)
 void process_kill_copy(struct node *n)
 {
     processes[n->id].runs = false;
+    if (n->promotion != PROMOTION_NONE)
+        n->promotion = PROMOTION_OVER;
+    n->is_stuck = lasts(n->server.disk_hangs_ms);
+    if (n->is_stuck) {
+        trace(n, "the server cannot be killed");
+        return;
+    }
     n->server = (struct server){0};
     n->is_online = n->must_stop = false;
     n->holds = 0;
     n->archive_warning[0] = '\0';
-    if (n->promotion != PROMOTION_NONE)
-        n->promotion = PROMOTION_OVER;
 }
 
 bool process_runs(const struct node *n)
@@ -98,9 +103,12 @@ static void resume(struct node *n)
 
 void processes_tick(void)
 {
-    EACH_NODE (n)
+    EACH_NODE (n) {
+        if (n->is_stuck && !lasts(n->server.disk_hangs_ms) && chance(20))
+            process_kill_copy(n);
         if (process_runs(n) && !lasts(n->paused_ms) && !lasts(processes[n->id].resume_ms))
             resume(n);
+    }
 }
 
 void process_sleep(uint64_t ms)

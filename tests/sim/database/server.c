@@ -12,7 +12,7 @@
 #include "resources/types/postgresql/config/settings.h"
 #include "tests/sim/database/wal.h"
 
-enum { WAIT_MS = 50 };
+enum { WAIT_MS = 50, QUERY_MS = 1000 };
 
 /* The state of a server at the moment of a query. */
 struct pg_result {
@@ -69,11 +69,21 @@ static void change_slot(struct node *n, const char *query)
                                                        world.record_bytes);
 }
 
+static bool commit_hangs(const struct node *n)
+{
+    return n->driver.commit_ms != 0 && lasts(n->server.disk_hangs_ms);
+}
+
 struct session *server_query(struct instance *in, const char *query)
 {
     struct node *n = world.current;
 
     (void)in;
+    if (commit_hangs(n)) {
+        process_sleep(QUERY_MS);
+        return NULL;
+    }
+    n->driver.commit_ms = 0;
     /* Without an archive, the driver need not know the settings or its slot, and the history is
      * shorter. */
     if (!world.has_archive &&
@@ -93,6 +103,22 @@ struct session *server_query(struct instance *in, const char *query)
     sessions[n->id].result = &results[n->id];
     process_hesitate();
     return &sessions[n->id];
+}
+
+uint64_t server_try_commit(struct instance *in)
+{
+    world.current->driver.commit_ms = world.now_ms;
+    return server_query(in, "") != NULL ? world.current->data.length - 1 : 0;
+}
+
+/* Returns false if the disk has hung for HangTimeout. */
+static bool wait_for_disk(struct instance *in)
+{
+    uint64_t end_ms = world.now_ms + instance_get_numeric_property(in, "HangTimeout");
+
+    while (lasts(world.current->server.disk_hangs_ms) && lasts(end_ms))
+        process_sleep(QUERY_MS);
+    return !lasts(world.current->server.disk_hangs_ms);
 }
 
 /* The query has the end of the name of the segment that the standby needs. */
@@ -115,6 +141,8 @@ enum sql_outcome sql_run(struct session *s, const char *conninfo, const char *qu
 
     if (source == NULL) /* The standby asks once more, over the same connection. */
         return SQL_DONE;
+    if (query[0] == '\0') /* The standby only tries a login. */
+        return postgres_accepts(world.current, source, false) ? SQL_DONE : SQL_SILENT;
     uint64_t timeline = strtoull(strstr(query, "pg_wal/") + strlen("pg_wal/"), NULL, 16);
     struct pg_result *r = &probe_results[world.current->id];
 
@@ -180,6 +208,7 @@ uint64_t sql_number(const struct session *s, int row, const char *column)
     (void)row;
     COLUMN("startup", server->is_primary ? 0 : (uint64_t)server->pid);
     COLUMN("receiver", server->stream.source != NULL ? (uint64_t)server->stream.receiver_pid : 0);
+    COLUMN("ended", s->result->length);
     COLUMN("segment_bytes", world.has_archive ? SEGMENT_BYTES : 16 << 20);
     COLUMN("used", s->result->wal_files * SEGMENT_BYTES);
     COLUMN("bound", server->session.role.wal.slot_bytes_max);
@@ -208,7 +237,7 @@ bool sql_is_true(const struct session *s, int row, const char *column)
     COLUMN("is_own", true);
     COLUMN("counts", r->senders[row].counts);
     COLUMN("commits_wait", server->released < r->length);
-    COLUMN("writes", false);
+    COLUMN("writes", lasts(server->disk_hangs_ms));
     COLUMN("checkpointer_rests", r->checkpointer_rests);
     fail("tests/sim/database/server.c lacks the column %s", column);
 }
@@ -374,7 +403,8 @@ void server_signal(int signal_number)
 {
     struct node *n = world.current;
 
-    if (!server_is_tracked() || server_exit_is_pending())
+    if (!server_is_tracked() || server_exit_is_pending() ||
+        (signal_number != SIGHUP && lasts(n->server.disk_hangs_ms)))
         return;
     if (signal_number == SIGHUP)
         postgres_reload(n);
@@ -404,8 +434,9 @@ void server_signal_child(pid_t pid, int signal_number)
 
 bool server_stop(struct instance *in, enum shutdown_mode mode, bool has_successor)
 {
-    (void)in;
     (void)has_successor;
+    if (!wait_for_disk(in))
+        return false;
     server_signal(mode == SHUTDOWN_IMMEDIATE ? SIGQUIT : SIGINT);
     while (!server_has_exited(WAIT_MS))
         continue;
@@ -433,10 +464,16 @@ bool server_has_exited_cleanly(struct instance *in)
     return true;
 }
 
-void server_checkpoint(struct instance *in)
+bool server_checkpoint(struct instance *in)
 {
     process_sleep(delay_ms(50, 1000));
     postgres_checkpoint(world.current);
+    return wait_for_disk(in);
+}
+
+uint64_t server_stuck_ms(struct instance *in)
+{
+    return 0;
 }
 
 void server_request_checkpoint(struct instance *in)
@@ -465,6 +502,8 @@ uint64_t server_unresponsive_ms(struct instance *in)
 {
     struct node *n = world.current;
 
+    if (commit_hangs(n))
+        return world.now_ms - n->driver.commit_ms;
     if (!n->server.is_mute || n->server.stream.source != NULL ||
         n->server.replayed < n->data.length)
         n->driver.answered_ms = world.now_ms;

@@ -14,9 +14,9 @@
  * Each twentieth history has an archive. Only then is the WAL in files (wal.h), which are removed
  * or fill the disks.
  *
- * Not covered: passwords, the user's settings, hangs, restored disks, slots other than Holdfast's
- * own, .partial files, and commands that lose files. Each history has a process of its own, so
- * nothing is freed. */
+ * Not covered: passwords, the user's settings, hangs of standbys or of drivers, restored disks,
+ * slots other than Holdfast's own, .partial files, and commands that lose files. Each history has a
+ * process of its own, so nothing is freed. */
 #ifndef HOLDFAST_SIM_DATABASE_WORLD_H
 #define HOLDFAST_SIM_DATABASE_WORLD_H
 
@@ -112,6 +112,7 @@ struct server {
     struct stream stream;
     uint64_t retry_ms;
     uint64_t next_checkpoint_ms;
+    uint64_t disk_hangs_ms; /* Until then, a primary writes nothing, and cannot be killed. */
 };
 
 /* The order that the node has for the promotion. */
@@ -157,6 +158,7 @@ struct node {
 
     /* The monitor. */
     bool is_online, must_stop;
+    bool is_stuck;  /* The copy has been killed, but its server does not exit. */
     unsigned holds; /* A bit for each enum hold_kind. */
     enum promotion promotion;
     unsigned promotion_index; /* The node learns of the promotion with this entry. */
@@ -167,6 +169,7 @@ struct node {
         pid_t server_pid;
         bool is_recovering;
         uint64_t answered_ms;
+        uint64_t commit_ms; /* When a trial commit began to hang; 0: none has. */
         enum replication mode;
         struct program programs[PROGRAMS_MAX];
         uint64_t
@@ -222,7 +225,8 @@ bool is_due(uint64_t at_ms);
 void processes_tick(void);
 /* Start a driver. One that runs is killed between any two of its steps. */
 void process_start(struct node *n);
-/* Kill the copy with all that it has started, as the guardian does. */
+/* Kill the copy with all that it has started, as the guardian does. A server whose disk hangs
+ * stays, and even commits for a moment when the disk is back. */
 void process_kill_copy(struct node *n);
 bool process_runs(const struct node *n);
 /* For the running driver: wait, or now and then lose the processor. */
