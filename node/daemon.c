@@ -11,14 +11,12 @@
 #include "base/memory.h"
 #include "base/os/stop_marker.h"
 #include "node/calls/calls.h"
-#include "node/calls/guests/sync_schedule.h"
-#include "node/calls/guests/tasks.h"
 #include "node/checks/files/recorder.h"
+#include "node/checks/guest_tasks.h"
 #include "node/checks/move_checker.h"
 #include "node/checks/standby.h"
 #include "node/checks/unmanaged/boot_stops.h"
 #include "node/checks/unmanaged/guest_gate.h"
-#include "node/checks/unmanaged/probes.h"
 #include "node/checks/unmanaged/start_check.h"
 #include "node/daemon_private.h"
 #include "node/daemon_sighup.h"
@@ -152,22 +150,20 @@ static void open_core(struct daemon *d)
     members_set_reports(d->members, d->self_report);
     d->guest_gate = guest_gate_open(&d->loop, d->config, d->replica, d->self);
     d->check_record = check_record_new(d->self);
-    const struct standby_config checks = {.loop = &d->loop,
-                                          .file = d->config,
-                                          .replica = d->replica,
-                                          .relay = d->relay,
-                                          .peers = d->peers,
-                                          .self = d->self,
-                                          .record = d->check_record,
-                                          .executor = d->executor,
-                                          .recorder = d->recorder};
+    struct standby_config checks = {.loop = &d->loop,
+                                    .file = d->config,
+                                    .replica = d->replica,
+                                    .relay = d->relay,
+                                    .peers = d->peers,
+                                    .self = d->self,
+                                    .record = d->check_record,
+                                    .executor = d->executor,
+                                    .recorder = d->recorder};
+    d->guest_tasks = checks.guest_tasks = guest_tasks_open(&checks);
     d->standby = standby_open(&checks);
-    d->probes = probes_open(&checks, d->standby, d->executor);
     d->start_check = start_check_open(&checks, d->standby, d->executor);
     d->boot_stops = boot_stops_open(&checks);
     d->move_checker = move_checker_open(&checks);
-    d->guest_tasks = guest_tasks_open(&checks);
-    d->guest_syncs = sync_schedule_open(&checks, d->guest_tasks);
     d->tracker = tracker_open(
         &(struct tracker_config){&d->loop, d->config->monitor, d->replica, d->relay, d->self});
     d->resets = resets_open(&(struct resets_config){&d->loop, d->config->data_dir, d->replica,
@@ -294,7 +290,6 @@ static uint32_t open_api(struct daemon *d, char **ret_why)
         .fence = d->fence,
         .exposure = d->self_report,
         .standby = d->standby,
-        .probes = d->probes,
         .guest_tasks = d->guest_tasks,
         .resets = d->resets,
         .catalog = d->type_report,
@@ -380,11 +375,9 @@ void daemon_close(struct daemon *d)
     witness_host_close(d->witness_host);
     paths_close(d->paths);
     api_close(d->api);
-    sync_schedule_close(d->guest_syncs);
     boot_stops_close(d->boot_stops);
     move_checker_close(d->move_checker);
     start_check_close(d->start_check);
-    probes_close(d->probes);
     standby_close(d->standby);
     guest_gate_close(d->guest_gate);
     guest_tasks_close(d->guest_tasks);
@@ -424,11 +417,9 @@ static void free_all(struct daemon *d)
     tiebreaker_free(d->tiebreaker);
     fence_free(d->fence);
     witness_host_free(d->witness_host);
-    sync_schedule_free(d->guest_syncs);
     boot_stops_free(d->boot_stops);
     move_checker_free(d->move_checker);
     start_check_free(d->start_check);
-    probes_free(d->probes);
     standby_free(d->standby);
     guest_gate_free(d->guest_gate);
     guest_tasks_free(d->guest_tasks);

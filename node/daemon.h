@@ -100,12 +100,10 @@ struct daemon {
     struct hangs *hangs;
     struct check_record *check_record;
     struct standby *standby;
-    struct probes *probes;
     struct start_check *start_check;
     struct boot_stops *boot_stops;
     struct guest_gate *guest_gate;
     struct guest_tasks *guest_tasks;
-    struct sync_schedule *guest_syncs;
     struct move_checker *move_checker;
     struct tracker *tracker;
     struct type_report *type_report;

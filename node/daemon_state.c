@@ -7,12 +7,10 @@
 #include "base/memory.h"
 #include "consensus/pending.h"
 #include "net/rpc/rpc.h"
-#include "node/calls/guests/sync_schedule.h"
 #include "node/checks/move_checker.h"
 #include "node/checks/standby.h"
 #include "node/checks/unmanaged/boot_stops.h"
 #include "node/checks/unmanaged/guest_gate.h"
-#include "node/checks/unmanaged/probes.h"
 #include "node/daemon_private.h"
 #include "node/host/notify.h"
 #include "node/network/host_report.h"
@@ -321,11 +319,9 @@ static void on_command(const struct command *cmd, const struct reply *reply, voi
     metrics_on_command(d->metrics, replica_cluster(d->replica), replica_is_live(d->replica));
     if (replica_rests(d->replica))
         generation_store_recreate_soon(d->generation_store);
-    standby_on_state_change(d->standby);
-    probes_on_state_change(d->probes);
+    standby_on_state_change(d->standby, cmd);
     boot_stops_on_state_change(d->boot_stops);
     guest_gate_on_state_change(d->guest_gate);
-    sync_schedule_on_command(d->guest_syncs, cmd);
     move_checker_on_state_change(d->move_checker);
     executor_on_command(d->executor);
     tcp_resets_on_applied_command(d->resets);
@@ -398,7 +394,7 @@ static void on_restored(void *data)
         paths_on_state_changed(d->paths);
     if (d->api != NULL)
         api_on_restored(d->api);
-    probes_on_state_change(d->probes);
+    standby_on_state_change(d->standby, NULL);
     executor_reconcile_all(d->executor);
 }
 

@@ -196,7 +196,7 @@ bool unmanaged_search_before_call(const struct request *r, const struct command 
         return false;
     struct scope s = resources_of_command(c, cmd);
     struct search_order order = {.peers = config->peers,
-                                 .probes = config->probes,
+                                 .standby = config->standby,
                                  .self = config->self,
                                  .periodic = periodic,
                                  .resources = s.resources,
@@ -227,8 +227,8 @@ static void reply_to_peer(const struct check_results *found, void *data)
 
 void serve_unmanaged(const struct request *r)
 {
-    if (!probes_find_unmanaged(r->api->config.probes, value_get(r->params, "resources"),
-                               reply_to_peer, r->rpc))
+    if (!standby_find_unmanaged(r->api->config.standby, value_get(r->params, "resources"),
+                                reply_to_peer, r->rpc))
         rpc_reply_error(r->rpc, RPC_S_SERVER_TOO_BUSY, NULL);
 }
 

@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
-#include "groupmgr/groupmgr.h"
 
 /* This node's results of one check of one resource. */
 struct entry {
@@ -336,14 +335,4 @@ void check_record_note(struct check_record *rec, enum check_id check, uint64_t r
     struct check_result one = {.kind = kind, .text = text};
 
     check_record_put(rec, check, resource, &(struct check_results){&one, 1, 1}, false);
-}
-
-void check_record_drop_deleted(struct check_record *rec, enum check_id check,
-                               const struct cluster *c)
-{
-    for (struct entry *e = rec->own[check], *next; e != nullptr; e = next) {
-        next = e->hh.next;
-        if (cluster_resource(c, e->resource) == nullptr)
-            check_record_put(rec, check, e->resource, nullptr, false);
-    }
 }

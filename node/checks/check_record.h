@@ -54,9 +54,6 @@ bool check_record_put(struct check_record *rec, enum check_id check, uint64_t re
 /* Like check_record_put(), for one result that needs no confirmation. */
 void check_record_note(struct check_record *rec, enum check_id check, uint64_t resource,
                        enum result_kind kind, const char *text);
-/* Drop the results of `check` about the resources that `c` does not have. */
-void check_record_drop_deleted(struct check_record *rec, enum check_id check,
-                               const struct cluster *c);
 
 /* Bring the shared lists up to date with the results of resources. Returns whether the other nodes
  * have something to learn since the last call. */

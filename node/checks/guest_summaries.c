@@ -1,32 +1,19 @@
 #include "node/checks/guest_summaries.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/digest.h"
 #include "base/format/scan.h"
-#include "base/memory.h"
 #include "groupmgr/state/indexes.h"
 #include "groupmgr/state/nodes/networks.h"
 #include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/held_guest.h"
-#include "net/msgpack.h"
-#include "node/host/config/config.h"
-#include "node/replica/replica.h"
+#include "node/checks/check_process.h"
 #include "node/services/executor/stop_timeouts.h"
 #include "resources/driver/handler/driver_program.h"
-#include "resources/os/subprocess.h"
 #include "resources/schema/types.h"
 
 enum { GUESTS_MAX = 500 };
-
-struct summaries_process {
-    struct subprocess *process;
-    struct bytes input, output;
-    uint32_t self;
-    summaries_done done;
-    void *data;
-};
 
 static bool needs_summary(const struct resource *r)
 {
@@ -47,110 +34,60 @@ static void write_guest(const struct resource *r, uint32_t self, struct sink *s)
 }
 
 /* Returns the number of guests. */
-static unsigned write_input(const struct cluster *c, const struct node *self, bool is_periodic,
-                            struct bytes *out)
+static unsigned write_input(const struct check_job *job, struct sink *s)
 {
-    const struct resource_span guests = cluster_resources_of_type(c, GUEST_TYPE);
-    struct msgpack_sink m;
+    const struct node *self = cluster_node(check_job_cluster(job), check_job_config(job)->self);
+    const struct resource_span guests =
+        cluster_resources_of_type(check_job_cluster(job), GUEST_TYPE);
     unsigned count = 0;
 
-    msgpack_sink_init(&m, out);
-    sink_map(&m.sink, 3);
-    sink_kv_str(&m.sink, "node", self->name);
-    sink_kv_bool(&m.sink, "settle", is_periodic);
-    sink_kv_array_begin(&m.sink, "guests");
+    sink_kv_str(s, "node", self->name);
+    sink_kv_bool(s, "settle", !job->is_answering);
+    sink_kv_array_begin(s, "guests");
     for (unsigned i = 0; i < guests.count && count < GUESTS_MAX; i++) {
-        const struct resource *r = guests.items[i];
-
-        if (!needs_summary(r) || !group_is_allowed_on(r->group, self) ||
-            resource_is_unused_on(r, self))
+        if (!needs_summary(guests.items[i]) || !node_may_run_resource(self, guests.items[i]))
             continue;
-        write_guest(r, self->id, &m.sink);
+        write_guest(guests.items[i], self->id, s);
         count++;
     }
-    sink_end(&m.sink);
+    sink_end(s);
     return count;
 }
 
-static void on_process_exit(int end, void *data)
+static void on_summarized(bool is_whole, char *output, size_t, void *data)
 {
-    struct summaries_process *run = data;
-    struct check_results found = {0};
+    [[gnu::cleanup(check_results_release)]] struct check_results found = {};
+    struct check_job *job = data;
 
-    bytes_append(&run->output, "", 1);
-    for (char *line = (char *)run->output.data, *next; (next = strchr(line, '\n')) != NULL;
-         line = next + 1) {
+    for (char *line = output, *next; (next = strchr(line, '\n')) != NULL; line = next + 1) {
         const char *at = line;
         uint64_t id;
 
         *next = '\0';
         if (scan_u64(&at, &id) && scan_text(&at, " "))
-            check_results_add(&found, run->self, id, at);
+            check_results_add(&found, 0, id, at);
     }
-    check_results_sort(&found);
-    run->done(&found, end == 0, run->data);
-    check_results_release(&found);
-    bytes_release(&run->input);
-    bytes_release(&run->output);
-    free(run);
-}
-
-struct summaries_process *summaries_start(const struct standby_config *config, bool is_periodic,
-                                          summaries_done done, void *data)
-{
-    const struct cluster *c = replica_cluster(config->replica);
-    const struct node *self = cluster_node(c, config->self);
-    struct summaries_process *run = NULL;
-    struct bytes input = BYTES_INIT;
-    [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    const char *driver =
-        self != NULL && !self->witness && write_input(c, self, is_periodic, &input) > 0
-            ? driver_program(type_find(GUEST_TYPE)->driver, &a)
-            : NULL;
-
-    if (driver != NULL) {
-        run = xmalloc(sizeof *run);
-        *run = (struct summaries_process){
-            .input = input, .self = self->id, .done = done, .data = data};
-        const struct subprocess_plan plan = {
-            .args = (char *[]){arena_strdup(&a, driver), (char[]){"summarize"}, NULL},
-            .input = &run->input,
-            .timeout_ms = check_table[CHECK_GUESTS].limit_ms,
-            .output = &run->output,
-            .output_bytes_max = (size_t)GUESTS_MAX * GUEST_SUMMARY_BYTES_MAX,
-            .done = on_process_exit,
-            .data = run};
-
-        subprocess_start(config->loop, &plan, &run->process);
-    } else {
-        bytes_release(&input);
-    }
-    return run;
-}
-
-void summaries_kill(struct summaries_process *run)
-{
-    subprocess_kill(run->process);
-}
-
-static void kill_summaries(void *run)
-{
-    summaries_kill(run);
-}
-
-static void on_summarized(const struct check_results *summaries, bool is_whole, void *data)
-{
-    if (is_whole || summaries->count > 0) /* A hung libvirtd has repaired nothing. */
-        check_job_record(data, CHECK_GUESTS, summaries);
-    check_job_finish(data);
+    job->has_failed = !is_whole;
+    if (is_whole || found.count > 0) /* A hung libvirtd has repaired nothing. */
+        check_job_record(job, CHECK_GUESTS, &found);
+    check_job_finish(job);
 }
 
 void summaries_run(struct check_job *job, const struct resource *)
 {
-    job->kill = kill_summaries;
-    job->process = summaries_start(check_job_config(job), true, on_summarized, job);
-    if (job->process == NULL)
-        on_summarized(&(struct check_results){0}, true, job);
+    const struct check_program program = {
+        type_find(GUEST_TYPE)->driver, "summarize", check_table[CHECK_GUESTS].limit_ms,
+        (size_t)GUESTS_MAX * GUEST_SUMMARY_BYTES_MAX, on_summarized};
+    [[gnu::cleanup(arena_release)]] struct arena a = {};
+    struct message input;
+
+    if (write_input(job, message_begin_map(&input)) > 0 &&
+        driver_program(program.driver, &a) != NULL) {
+        check_process_start(job->standby, program, &input, job);
+        return;
+    }
+    message_release(&input);
+    on_summarized(true, (char[]){""}, 0, job);
 }
 
 static bool scan_number(const char **at, uint64_t *ret)

@@ -9,15 +9,6 @@
 #include "node/checks/queue.h"
 #include "resources/driver/guest_summary.h"
 
-struct summaries_process;
-
-/* Start the process; NULL: there are no such guests. `done` is called once, later. `summaries`
- * lacks the guests that the run has not reached, and is valid during the call. */
-typedef void (*summaries_done)(const struct check_results *summaries, bool is_whole, void *data);
-struct summaries_process *summaries_start(const struct standby_config *config, bool is_periodic,
-                                          summaries_done done, void *data);
-void summaries_kill(struct summaries_process *run);
-
 void summaries_run(struct check_job *job, const struct resource *); /* CHECK_GUESTS */
 
 /* The texts borrow from the list. */

@@ -49,18 +49,6 @@ static bool node_may_have_to_start(uint32_t self, const struct resource *r)
            !(r->state == RESOURCE_ONLINE && run_prevents_check(self, r));
 }
 
-static void kill_check(void *check)
-{
-    standby_check_kill(check);
-}
-
-static void start_program(struct check_job *job, const struct resource *r, enum standby_depth depth,
-                          standby_check_done done)
-{
-    job->kill = kill_check;
-    job->process = standby_check_start(check_job_config(job), r, depth, done, job);
-}
-
 /* Get the resource of a check that has ended; null if its answer no longer counts. */
 static const struct resource *find_checked_resource(const struct check_job *job)
 {
@@ -181,9 +169,10 @@ static void record_answer(struct check_job *job, const struct resource *r, const
         verdict_report_pass(job->standby, r);
 }
 
-static void on_prerequisites_checked(const char *answer, const struct disk_report *disk, void *data)
+static void on_prerequisites_checked(const struct standby_answer *said, void *data)
 {
     struct check_job *job = data;
+    const char *answer = said->lack;
     struct prerequisites_state *state = state_of(job);
     const struct resource *r = find_checked_resource(job);
 
@@ -192,12 +181,12 @@ static void on_prerequisites_checked(const char *answer, const struct disk_repor
             check_job_note(job, RESULT_CANNOT_START, "the program that checks it fails or hangs");
     } else if (r != nullptr) {
         /* Without the owner's answer, a known difference of the running guest stays. */
-        bool keeps_result = answer[0] == '\0' && standby_check_missed_guest(job->process) &&
-                            has_guest_fault(job) && r->state == RESOURCE_ONLINE;
+        bool keeps_result = answer[0] == '\0' && said->has_missed_guest && has_guest_fault(job) &&
+                            r->state == RESOURCE_ONLINE;
 
         state->silent_checks = 0;
         if (state->disk.fencing != DISK_FENCING_NONE)
-            record_disk_prediction(job, disk);
+            record_disk_prediction(job, &said->disk);
         if (!keeps_result)
             record_answer(job, r, answer);
     }
@@ -213,7 +202,7 @@ void prerequisites_run(struct check_job *job, const struct resource *r)
         must_block_manual_unit_start(r, check_job_config(job)->self);
     state_of(job)->disk = disk_settings_for_next_start(r);
     if (lack == nullptr && standby_check_has_program(r)) {
-        start_program(job, r, STANDBY_REGULAR, on_prerequisites_checked);
+        check_job_start_program(job, r, STANDBY_REGULAR, on_prerequisites_checked);
         return;
     }
     record_answer(job, r, lack != nullptr ? lack : "");
@@ -287,7 +276,7 @@ static void judge_failed_test(struct check_job *job, const struct resource *r, c
         return;
     }
     snprintf(state->failure, sizeof state->failure, "%s", failure);
-    job->process = nullptr;
+    check_job_forget_program(job);
     sink_kv_uint(message_begin_map(&params), "resource", r->id);
     message_call(conn, "peer.config_test", &params, check_table[job->check].limit_ms,
                  on_owner_tested, job);
@@ -312,15 +301,14 @@ static bool record_deep_fault(struct check_job *job, const char *answer)
     return true;
 }
 
-static void on_configuration_checked(const char *answer, const struct disk_report *, void *data)
+static void on_configuration_checked(const struct standby_answer *said, void *data)
 {
     struct check_job *job = data;
     struct check_job *quick = queue_find(job->standby, CHECK_PREREQUISITES, job->resource);
     const struct resource *r = find_checked_resource(job);
-    const char *failure;
-    enum config_test_outcome test = standby_check_config_test(job->process, &failure);
+    enum config_test_outcome test = said->config_test;
 
-    if (r == nullptr || answer == nullptr || record_deep_fault(job, answer)) {
+    if (r == nullptr || said->lack == nullptr || record_deep_fault(job, said->lack)) {
         const struct check_result *fault = check_results_first_fault(
             check_record_own(check_job_config(job)->record, job->check, job->resource));
 
@@ -335,7 +323,7 @@ static void on_configuration_checked(const char *answer, const struct disk_repor
     if (quick != nullptr && !quick->has_fault)
         record_answer(quick, r, "");
     if (test == CONFIG_TEST_FAILED) {
-        judge_failed_test(job, r, failure);
+        judge_failed_test(job, r, said->config_failure);
         return;
     }
     if (test == CONFIG_TEST_NONE)
@@ -353,15 +341,10 @@ void configuration_run(struct check_job *job, const struct resource *r)
 
     if (!job->has_fault && !quick->is_running && quick->due_ms != 0)
         quick->due_ms = job->began_ms + choose_period_ms(quick, r);
-    start_program(job, r, STANDBY_DEEP, on_configuration_checked);
+    check_job_start_program(job, r, STANDBY_DEEP, on_configuration_checked);
 }
 
-void configuration_yield_to_starts(struct standby *s)
+bool configuration_is_obsolete(struct check_job *job)
 {
-    if (s->queue.running[COST_PROCESS] == 0)
-        return;
-    for (struct check_job *job = s->queue.jobs[CHECK_CONFIGURATION]; job != nullptr;
-         job = job->hh.next)
-        if (job->process != nullptr && find_checked_resource(job) == nullptr)
-            job->kill(job->process);
+    return find_checked_resource(job) == nullptr;
 }

@@ -33,8 +33,7 @@ struct configuration_state {
 bool configuration_covers(const struct node *self, const struct resource *r);
 enum check_need configuration_need(struct check_job *job, const struct resource *r);
 void configuration_run(struct check_job *job, const struct resource *r);
-/* Kill the checks of configurations whose resources are about to start here, since an agent expects
- * one action at a time. Call this before the executor learns of a new state. */
-void configuration_yield_to_starts(struct standby *s);
+/* A check must not go on when its resource starts here: an agent expects one action at a time. */
+bool configuration_is_obsolete(struct check_job *job);
 
 #endif

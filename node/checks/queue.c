@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <sys/param.h>
+#include <utlist.h>
 
 #include "base/log/log.h"
 #include "base/memory.h"
@@ -145,6 +146,20 @@ void check_job_run_now(struct check_job *job)
         start_job(job, check_job_resource(job));
 }
 
+void check_job_start_program(struct check_job *job, const struct resource *r,
+                             enum standby_depth depth, standby_check_done done)
+{
+    job->program = standby_check_start(job->standby, r, depth, done, job);
+    DL_APPEND(job->standby->queue.with_program, job);
+}
+
+void check_job_forget_program(struct check_job *job)
+{
+    if (job->program != nullptr)
+        DL_DELETE(job->standby->queue.with_program, job);
+    job->program = nullptr;
+}
+
 void check_job_finish_with_period(struct check_job *job, unsigned period_ms)
 {
     const struct check_row *row = &check_table[job->check];
@@ -158,8 +173,7 @@ void check_job_finish_with_period(struct check_job *job, unsigned period_ms)
         job->confirm_at_ms = now_ms(job) + row->confirm_ms;
     job->due_ms = MIN(job->due_ms, job->is_in_doubt ? job->confirm_at_ms : next_ms);
     job->is_running = job->is_second_look = job->is_answering = false;
-    job->kill = nullptr;
-    job->process = nullptr;
+    check_job_forget_program(job);
     job->standby->queue.running[row->cost]--;
 }
 
@@ -207,10 +221,16 @@ static const struct node *own_node(const struct standby *s)
 struct check_job *queue_find_or_add(struct standby *s, enum check_id check,
                                     const struct resource *r)
 {
-    if (s == nullptr || s->closing || r == nullptr || own_node(s) == nullptr ||
-        !check_table[check].covers(own_node(s), r) || !node_may_run_resource(own_node(s), r))
+    const struct check_row *row = &check_table[check];
+
+    if (s == nullptr || s->closing || own_node(s) == nullptr)
         return nullptr;
-    return find_or_add(s, check, r->id);
+    if (row->scope == SCOPE_NODE)
+        return find_or_add(s, check, 0);
+    return r != nullptr && row->covers(own_node(s), r) &&
+                   (row->is_for_all_nodes || node_may_run_resource(own_node(s), r))
+               ? find_or_add(s, check, r->id)
+               : nullptr;
 }
 
 void queue_hurry(struct standby *s, enum check_id check, uint64_t resource)
@@ -289,16 +309,18 @@ static enum lane lane_of(const struct check_job *job)
 /* Start the batched jobs of `r` that are due. Of the others, choose those that have waited longest.
  * The later row wins a tie, since it may make the earlier one's run needless. */
 static void visit_resource(struct standby *s, const struct node *self, const struct resource *r,
-                           struct check_job *chosen[COST_COUNT][LANE_COUNT])
+                           bool may_own, struct check_job *chosen[COST_COUNT][LANE_COUNT])
 {
+    bool could_take_over = self->state != NODE_DOWN && !self->leaving;
+
     for (enum check_id check = 0; check < CHECK_COUNT; check++) {
         const struct check_row *row = &check_table[check];
 
-        if (row->covers == nullptr || !row->covers(self, r))
+        if (row->covers == nullptr || !(may_own || row->is_for_all_nodes) || !row->covers(self, r))
             continue;
         struct check_job *job = find_or_add(s, check, r->id);
 
-        if (!job_is_due(job, r))
+        if (!(could_take_over || row->is_for_all_nodes) || !job_is_due(job, r))
             continue;
         struct check_job **rival = &chosen[row->cost][lane_of(job)];
 
@@ -320,11 +342,11 @@ static void visit_groups(struct standby *s, const struct node *self)
     g = g != nullptr ? g : cluster_next_group(c, nullptr);
     for (unsigned visits = 0; g != nullptr && visits < VISITS_PER_TICK;
          g = cluster_next_group(c, g)) {
-        unsigned count = group_is_allowed_on(g, self) ? g->resource_count : 0;
+        bool is_allowed = !self->witness && group_is_allowed_on(g, self);
 
-        for (unsigned i = 0; i < count; i++)
-            if (!resource_is_unused_on(g->resources[i], self))
-                visit_resource(s, self, g->resources[i], chosen);
+        for (unsigned i = 0; i < g->resource_count; i++)
+            visit_resource(s, self, g->resources[i],
+                           is_allowed && !resource_is_unused_on(g->resources[i], self), chosen);
         visits += 1 + g->resource_count;
     }
     s->queue.next_group = g != nullptr ? g->id : 0;
@@ -337,19 +359,15 @@ static void visit_groups(struct standby *s, const struct node *self)
     for (enum check_id check = 0; check < CHECK_COUNT; check++)
         if (check_table[check].scope == SCOPE_RESOURCE)
             free_unvisited_jobs(s, check);
-    check_record_drop_deleted(s->config.record, CHECK_PROBE, c);
     s->queue.pass++;
 }
 
 void queue_tick(struct standby *s)
 {
-    const struct node *self = own_node(s);
-
     /* Check no resource while replaying the Raft log. That would act on an old state, and could
      * reinstall the systemd drop-ins that `cluster release` has removed. */
-    if (self->state != NODE_DOWN && !self->witness && !self->leaving &&
-        replica_is_live(s->config.replica))
-        visit_groups(s, self);
+    if (replica_is_live(s->config.replica))
+        visit_groups(s, own_node(s));
     for (enum check_id check = 0; check < CHECK_COUNT; check++) {
         if (check_table[check].scope != SCOPE_NODE || check_table[check].run == nullptr)
             continue;
@@ -360,12 +378,12 @@ void queue_tick(struct standby *s)
     }
 }
 
-void queue_close(struct standby *s)
+void queue_kill_obsolete_checks(struct standby *s)
 {
-    for (enum check_id check = 0; check < CHECK_COUNT; check++)
-        for (struct check_job *job = s->queue.jobs[check]; job != nullptr; job = job->hh.next)
-            if (job->process != nullptr)
-                job->kill(job->process);
+    for (struct check_job *job = s->queue.with_program; job != nullptr; job = job->next)
+        if (check_table[job->check].is_obsolete != nullptr &&
+            check_table[job->check].is_obsolete(job))
+            standby_check_kill(job->program);
 }
 
 void queue_free(struct standby *s)

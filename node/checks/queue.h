@@ -8,7 +8,7 @@
 
 #include <uthash.h>
 
-#include "node/checks/standby.h"
+#include "node/checks/standby_check.h"
 
 /* One row for one resource, or for the node. It is not freed while it runs. */
 struct check_job {
@@ -18,8 +18,7 @@ struct check_job {
     /* The row's functions may set these. */
     uint64_t due_ms; /* By uv_now(); 0 asks for a run at once, or after the present one. */
     bool is_urgent;  /* A start has failed, and may wait for this check. */
-    void (*kill)(void *process); /* Ends `process` early. Both are cleared when the job ends. */
-    void *process;
+    bool has_failed; /* The last run has left results out, and a validation must say so. */
     /* The row's functions may read these. */
     bool is_running;
     bool is_second_look;     /* This run can confirm a fault. */
@@ -33,6 +32,8 @@ struct check_job {
     /* These are private to the queue. */
     uint64_t pass, inputs;
     bool has_recorded, is_in_doubt; /* Of the present run. */
+    struct standby_check *program;
+    struct check_job *prev, *next; /* In `with_program`. */
     UT_hash_handle hh;
     alignas(max_align_t) char state[]; /* The row's own; zeroed at first. */
 };
@@ -41,18 +42,19 @@ struct check_queue {
     struct check_job *jobs[CHECK_COUNT]; /* Hash tables, keyed by resource. */
     uint64_t next_group;                 /* The id of the next group to visit; 0: the first. */
     uint64_t pass;
+    struct check_job *with_program;
     unsigned running[COST_COUNT];
 };
 
 /* Start what is due. Call this every second. */
 void queue_tick(struct standby *s);
-/* Kill what runs. Free the jobs when the event loop has exited. */
-void queue_close(struct standby *s);
-void queue_free(struct standby *s);
+/* Kill the programs of the jobs whose rows say that they are obsolete. */
+void queue_kill_obsolete_checks(struct standby *s);
+void queue_free(struct standby *s); /* Call after the event loop has exited. */
 
 /* Get a job; null if there is none. */
 struct check_job *queue_find(const struct standby *s, enum check_id check, uint64_t resource);
-/* Like queue_find(), but add the job if the row covers `r`. */
+/* Like queue_find(), but add the job if the row covers `r`, which is null with SCOPE_NODE. */
 struct check_job *queue_find_or_add(struct standby *s, enum check_id check,
                                     const struct resource *r);
 /* Make a job due, if it exists. */
@@ -73,6 +75,11 @@ const struct resource *check_job_resource(const struct check_job *job);
 /* Make the job due if `inputs`, a digest of what its results depend on, has changed. Returns
  * whether it has. */
 bool check_job_follow(struct check_job *job, uint64_t inputs);
+/* Like standby_check_start(), with the job as `data`. Unless `done` ends the run, it must call
+ * check_job_forget_program(). */
+void check_job_start_program(struct check_job *job, const struct resource *r,
+                             enum standby_depth depth, standby_check_done done);
+void check_job_forget_program(struct check_job *job);
 
 /* Record the results of the job's own row, or of one that it makes. Null drops them. */
 void check_job_record(struct check_job *job, enum check_id check,

@@ -6,10 +6,11 @@
 #include "net/housekeeping.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
+#include "node/checks/check_process.h"
 #include "node/checks/files/comparer.h"
 #include "node/checks/files/describer.h"
+#include "node/checks/guest_sync.h"
 #include "node/checks/node_checks.h"
-#include "node/checks/prerequisites.h"
 #include "node/checks/standby_state.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
@@ -21,10 +22,14 @@ const struct check_record *standby_record(const struct standby *s)
     return s != NULL ? s->config.record : NULL;
 }
 
-void standby_on_state_change(struct standby *s)
+void standby_on_state_change(struct standby *s, const struct command *cmd)
 {
-    if (s != NULL)
-        configuration_yield_to_starts(s);
+    if (s == NULL || s->closing)
+        return;
+    probes_note_join(s);
+    queue_kill_obsolete_checks(s);
+    if (cmd != NULL)
+        guest_sync_on_command(s, cmd);
 }
 
 void standby_flush(struct standby *s)
@@ -121,49 +126,6 @@ void standby_recheck_if_result_differs(struct standby *s, uint64_t resource, boo
     }
 }
 
-static void on_requested_check_done(const char *lack, const struct disk_report *disk, void *data)
-{
-    struct requested *slot = data;
-    const struct requested q = *slot;
-
-    slot->check = NULL;
-    if (q.printed != NULL)
-        q.printed(lack != NULL ? standby_check_output(q.check) : NULL, q.data);
-    else
-        q.done(&(struct guard_prediction){.guard = disk->guard, .flags = disk->flags}, disk->why,
-               q.data);
-}
-
-static bool start_requested_check(struct standby *s, const struct value *question,
-                                  struct requested callbacks)
-{
-    for (unsigned i = 0; s != NULL && !s->closing && question != NULL && i < REQUESTS_MAX; i++) {
-        struct requested *q = &s->requested[i];
-
-        if (q->check == NULL) {
-            *q = callbacks;
-            q->check =
-                standby_check_start_with_input(&s->config, question, on_requested_check_done, q);
-            return true;
-        }
-    }
-    return false;
-}
-
-void standby_predict_disk_protection(struct standby *s, const struct value *question,
-                                     standby_predicted done, void *data)
-{
-    if (!start_requested_check(s, question, (struct requested){.done = done, .data = data}))
-        done(&(struct guard_prediction){0}, "", data);
-}
-
-void standby_run_task(struct standby *s, const struct value *question, standby_task_done done,
-                      void *data)
-{
-    if (!start_requested_check(s, question, (struct requested){.printed = done, .data = data}))
-        done(NULL, data);
-}
-
 /* -------------------------------------------------------- opening and closing */
 
 static void on_tick(uv_timer_t *timer)
@@ -173,7 +135,9 @@ static void on_tick(uv_timer_t *timer)
     housekeeping_schedule(timer, on_tick, TICK_MS);
     if (cluster_node(replica_cluster(s->config.replica), s->config.self) == NULL)
         return;
+    standby_on_state_change(s, NULL); /* The node may have lost its lease. */
     queue_tick(s);
+    probes_tick(s);
     standby_flush(s);
     exchange_results(s);
 }
@@ -184,6 +148,7 @@ struct standby *standby_open(const struct standby_config *config)
 
     s->config = *config;
     s->root_directory = identify_root_directory();
+    s->unmanaged.follows_boot = machine_has_just_booted();
     s->describer = describer_new(s);
     s->comparer = comparer_new(s);
     uv_timer_init(config->loop, &s->timer);
@@ -196,14 +161,10 @@ void standby_close(struct standby *s)
 {
     s->closing = true;
     uv_close((uv_handle_t *)&s->timer, NULL);
-    queue_close(s);
+    check_process_kill_all(s);
     describer_close(s->describer);
     comparer_close(s->comparer);
-    standby_kill_unmanaged_searches(s);
-    standby_kill_served_checks(s);
-    for (unsigned i = 0; i < REQUESTS_MAX; i++)
-        if (s->requested[i].check != NULL)
-            standby_check_kill(s->requested[i].check);
+    probes_advance_requests(s);
 }
 
 void standby_free(struct standby *s)
@@ -212,6 +173,5 @@ void standby_free(struct standby *s)
     describer_free(s->describer);
     comparer_free(s->comparer);
     check_results_release(&s->unmanaged.in_pass);
-    check_results_release(&s->unmanaged.probed);
     free(s);
 }

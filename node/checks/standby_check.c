@@ -5,6 +5,8 @@
  * could look like a repair, and cause the next failover. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "base/disk_guard.h"
 #include "base/format/scan.h"
@@ -18,6 +20,7 @@
 #include "groupmgr/state/resources/sets.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
+#include "node/checks/check_process.h"
 #include "node/checks/standby_state.h"
 #include "node/host/config/config.h"
 #include "node/peers/peers.h"
@@ -29,31 +32,26 @@
 #include "node/services/groups_together.h"
 #include "node/services/redact.h"
 #include "resources/driver/handler/driven.h"
-#include "resources/driver/handler/driver_program.h"
 #include "resources/driver/standby_question.h"
 #include "resources/os/foreign_text.h"
-#include "resources/os/subprocess.h"
 #include "resources/schema/copy.h"
 #include "resources/schema/disk_order.h"
 #include "resources/schema/types.h"
 
 enum { PROVIDERS_SEEN_MAX = 200, SECRET_FILES_MAX = 64, OUTPUT_BYTES_MAX = 10240 };
-enum { PROBE_MS_MAX = 120000 }; /* A probe may run an agent's monitor and validate-all. */
-enum { RUNNING_XML_BYTES_MAX = 512 << 10, RUNNING_XML_MS = 5000 };
+enum { TASK_OUTPUT_BYTES_MAX = 512 << 10, LACK_BYTES_MAX = 500 };
+/* A driver keeps to the timeouts of an agent's monitor and stop. These are for one that hangs. */
+enum { PROBE_MS_MAX = 120000, STOP_MS_MAX = 1800000 };
+enum { RUNNING_XML_MS = 5000, REQUESTS_MAX = 8 };
 
 struct standby_check {
-    struct standby_config config;
-    struct subprocess *process; /* NULL while the owner is asked for the running guest. */
-    bool is_killed;
-    struct bytes question;
-    char *output; /* Owned; has room for `len_max` bytes and a NUL. */
-    size_t len, len_max;
-    char lack[LACK_BYTES_MAX + 1];
-    uint64_t resource;
+    struct standby_answer answer;
+    enum standby_depth depth;
+    const struct value *question;  /* In `arena`, like the texts of `answer`. */
+    struct check_process *process; /* NULL while the owner is asked for the running guest. */
     uint32_t guest_owner; /* The node to ask for the running guest; 0: no second check is due. */
-    bool has_missed_guest;
-    uint64_t config_test;
-    char config_failure[LACK_BYTES_MAX + 1];
+    bool is_requested;
+    struct arena arena;
     standby_check_done done;
     void *data;
 };
@@ -235,11 +233,11 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
                               enum standby_depth depth, uint32_t self, struct sink *s)
 {
     const struct disk_order disk = disk_settings_for_next_start(r);
-    bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_DEEP || depth == STANDBY_PROBE;
+    bool is_thorough = depth == STANDBY_THOROUGH || depth == STANDBY_DEEP || depth >= STANDBY_PROBE;
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_map_begin(s);
-    sink_kv_bool(s, "probe", depth == STANDBY_PROBE);
+    sink_kv_bool(s, "probe", depth >= STANDBY_PROBE);
     sink_kv_bool(s, "released", cluster_is_released(c));
     sink_kv_uint(s, "budget_ms", r->terminate_budget_ms);
     sink_kv_str(s, "type", r->type);
@@ -267,6 +265,11 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     sink_kv_bool(s, "before_move", depth == STANDBY_BEFORE_START || depth == STANDBY_BEFORE_RESUME);
     if (depth == STANDBY_RUNNING_XML)
         sink_kv_str(s, "task", "running-xml");
+    if (depth >= STANDBY_FIND) {
+        sink_kv_uint(s, "daemon", (uint64_t)getpid());
+        sink_kv_bool(s, "stops", depth != STANDBY_FIND);
+        sink_kv_bool(s, "boot_only", depth == STANDBY_STOP_IF_FROM_BOOT);
+    }
     sink_end(s);
 }
 
@@ -275,72 +278,65 @@ void standby_write_check_input(const struct cluster *c, const struct resource *r
     write_check_input(c, r, STANDBY_REGULAR, 0, s);
 }
 
-static void write_pairs(const struct value *map, struct sink *s)
+static const struct value *make_question(const struct standby_config *config,
+                                         const struct resource *r, enum standby_depth depth,
+                                         struct arena *a)
 {
-    for (uint32_t i = 0; i < map->len; i++) {
-        sink_value(s, &map->pairs[i].key);
-        sink_value(s, &map->pairs[i].value);
-    }
+    static const struct value empty = {.type = VALUE_MAP}; /* It makes the check fail. */
+    struct message m;
+
+    write_check_input(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
+    const struct value *question = message_to_value(&m, a);
+
+    return question != NULL ? question : &empty;
 }
 
-static void write_input_with_node_settings(const struct config *file, const struct value *question,
-                                           struct sink *s)
+static void write_input_pairs(const struct config *file, const struct value *question,
+                              struct sink *s)
 {
-    sink_map_begin(s);
     sink_kv_str(s, "node", file->node);
     sink_kv_str(s, "dir", file->data_dir);
     sink_kv_str(s, "self_fence", file->self_fence);
     sink_kv_str(s, "watchdog", file->watchdog);
-    write_pairs(question, s);
-    sink_end(s);
+    for (uint32_t i = 0; i < question->len; i++) {
+        sink_value(s, &question->pairs[i].key);
+        sink_value(s, &question->pairs[i].value);
+    }
 }
 
 const struct value *standby_check_input(const struct standby_config *config,
                                         const struct resource *r, enum standby_depth depth,
                                         struct arena *a)
 {
-    struct message question, input;
+    struct message input;
 
-    write_check_input(replica_cluster(config->replica), r, depth, config->self,
-                      message_begin(&question));
-    const struct value *v = message_to_value(&question, a);
-
-    write_input_with_node_settings(config->file, v != NULL ? v : &(struct value){.type = VALUE_MAP},
-                                   message_begin(&input));
+    write_input_pairs(config->file, make_question(config, r, depth, a), message_begin_map(&input));
     return message_to_value(&input, a);
 }
 
 /* -------------------------------------------------- running the check process */
 
-static void on_check_output(bool is_error, const char *text, size_t len, void *data)
+static const char *copy_sanitized_line(struct standby_check *k, const char *from)
 {
-    struct standby_check *k = data;
-    size_t taken = len < k->len_max - k->len ? len : k->len_max - k->len;
+    char *line = arena_alloc(&k->arena, LACK_BYTES_MAX + 1);
 
-    if (is_error)
-        return;
-    memcpy(k->output + k->len, text, taken);
-    k->len += taken;
-}
-
-static void copy_sanitized_line(char to[LACK_BYTES_MAX + 1], const char *from)
-{
-    size_t len = strcspn(from, "\n");
-
-    memcpy(to, from, len < LACK_BYTES_MAX ? len : LACK_BYTES_MAX);
-    foreign_text_sanitize(to, LACK_BYTES_MAX + 1);
+    memcpy(line, from, MIN(strcspn(from, "\n"), (size_t)LACK_BYTES_MAX));
+    foreign_text_sanitize(line, LACK_BYTES_MAX + 1);
+    return line;
 }
 
 /* Read the line about the configuration test, if there is one, and return the rest. */
-static char *read_config_test(struct standby_check *k)
+static char *read_config_test(struct standby_check *k, char *output)
 {
-    const char *at = k->output;
+    const char *at = output;
+    uint64_t test = CONFIG_TEST_NONE;
 
     if (!scan_text(&at, CONFIG_TEST_LINE) || strchr(at, '\n') == NULL)
-        return k->output;
-    if (scan_u64(&at, &k->config_test) && scan_text(&at, " "))
-        copy_sanitized_line(k->config_failure, at);
-    return strchr(k->output, '\n') + 1;
+        return output;
+    if (scan_u64(&at, &test) && scan_text(&at, " "))
+        k->answer.config_failure = copy_sanitized_line(k, at);
+    k->answer.config_test = test < CONFIG_TEST_OUTCOME_COUNT ? (unsigned)test : CONFIG_TEST_NONE;
+    return strchr(output, '\n') + 1;
 }
 
 /* Return whether `lack` is a missing prerequisite. "WORD=..." is just a warning. */
@@ -359,107 +355,101 @@ enum result_kind standby_answer_kind(const char *lack)
                                                          : RESULT_CANNOT_START;
 }
 
-static void finish_check(struct standby_check *k, const char *lack, struct disk_report disk)
+static void finish_check(struct standby_check *k)
 {
-    char why[LACK_BYTES_MAX + 1] = "";
+    struct disk_report *disk = &k->answer.disk;
+    const char *lack = k->answer.lack != NULL ? k->answer.lack : "";
 
-    if (is_missing_prerequisite(k->lack)) /* It voids the disk prediction. */
-        disk.guard = DISK_GUARD_UNKNOWN;
-    copy_sanitized_line(why, disk.guard != DISK_GUARD_UNKNOWN ? disk.why : k->lack);
-    disk.why = why;
-    k->done(lack, &disk, k->data);
-    bytes_release(&k->question);
-    free(k->output);
+    if (is_missing_prerequisite(lack)) /* It voids the disk prediction. */
+        disk->guard = DISK_GUARD_UNKNOWN;
+    disk->why = disk->guard != DISK_GUARD_UNKNOWN ? copy_sanitized_line(k, disk->why) : lack;
+    k->answer.standby->requested_checks -= k->is_requested;
+    k->done(&k->answer, k->data);
+    arena_release(&k->arena);
     free(k);
 }
 
-static void run_program(struct standby_check *k, const struct value *question,
-                        void (*on_exit)(int end, void *data))
+static unsigned choose_limit_ms(const struct standby_check *k)
 {
-    const struct type *t = type_find(value_text_or(question, "type", NAME_BYTES_MAX, ""));
-    [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    const char *driver = t != NULL && t->driver != NULL ? driver_program(t->driver, &a) : NULL;
-    char *program = arena_printf(&a, "%s", driver != NULL ? driver : k->config.file->monitor);
-    bool is_take_over = value_is_str(value_get(question, "task"), STANDBY_TASK_TAKE_OVER);
-    const struct subprocess_plan plan = {
-        .args = (char *[]){program, (char[]){"could-start"}, NULL},
-        .input = &k->question,
-        .timeout_ms = value_is_true(question, "probe") ? PROBE_MS_MAX
-                      : is_take_over                   ? STANDBY_TAKE_OVER_MS
-                                                       : check_table[CHECK_PREREQUISITES].limit_ms,
-        .printed = on_check_output,
-        .done = on_exit,
-        .data = k};
+    if (k->depth >= STANDBY_STOP)
+        return STOP_MS_MAX;
+    if (value_is_true(k->question, "probe"))
+        return PROBE_MS_MAX;
+    return value_is_str(value_get(k->question, "task"), STANDBY_TASK_TAKE_OVER)
+               ? STANDBY_TAKE_OVER_MS
+               : check_table[CHECK_PREREQUISITES].limit_ms;
+}
 
-    free(k->output);
-    k->len = 0;
-    k->len_max = value_get(question, "task") != NULL ? RUNNING_XML_BYTES_MAX : OUTPUT_BYTES_MAX;
-    k->output = xcalloc(1, k->len_max + 1);
-    subprocess_start(k->config.loop, &plan, &k->process);
+static void run_program(struct standby_check *k, const char *running_xml,
+                        void (*done)(bool has_succeeded, char *output, size_t len, void *data))
+{
+    const struct type *t = type_find(value_text_or(k->question, "type", NAME_BYTES_MAX, ""));
+    const struct check_program program = {
+        t != NULL ? t->driver : NULL, k->depth >= STANDBY_FIND ? "unmanaged" : "could-start",
+        choose_limit_ms(k),
+        value_get(k->question, "task") != NULL ? TASK_OUTPUT_BYTES_MAX : OUTPUT_BYTES_MAX, done};
+    struct message input;
+    struct sink *s = message_begin_map(&input);
+
+    write_input_pairs(k->answer.standby->config.file, k->question, s);
+    if (running_xml != NULL)
+        sink_kv_str(s, "running_xml", running_xml);
+    k->process = check_process_start(k->answer.standby, program, &input, k);
 }
 
 /* ------------------------------------------ the second check of a running guest */
 
-static void finish_without_guest(struct standby_check *k)
+static bool is_cancelled(const struct standby_check *k)
 {
-    k->has_missed_guest = true;
-    finish_check(k, k->is_killed ? NULL : k->lack, (struct disk_report){0});
+    return k->answer.is_killed || k->answer.standby->closing;
 }
 
-static void on_guest_check_exit(int end, void *data)
+static void finish_without_guest(struct standby_check *k)
+{
+    k->answer.has_missed_guest = true;
+    k->answer.lack = is_cancelled(k) ? NULL : k->answer.lack;
+    finish_check(k);
+}
+
+static void on_guest_check_exit(bool has_succeeded, char *output, size_t, void *data)
 {
     struct standby_check *k = data;
-    char lack[LACK_BYTES_MAX + 1] = "";
 
-    if (end != 0) {
+    if (!has_succeeded) {
         finish_without_guest(k);
         return;
     }
-    copy_sanitized_line(lack, read_config_test(k));
-    if (is_missing_prerequisite(lack)) {
-        char *whole = xasprintf(STANDBY_RUNNING_GUEST "%s", lack);
+    const char *lack = copy_sanitized_line(k, read_config_test(k, output));
 
-        memset(k->lack, 0, sizeof k->lack);
-        copy_sanitized_line(k->lack, whole);
-        free(whole);
-    }
-    finish_check(k, k->lack, (struct disk_report){0});
+    if (is_missing_prerequisite(lack))
+        k->answer.lack =
+            copy_sanitized_line(k, arena_printf(&k->arena, STANDBY_RUNNING_GUEST "%s", lack));
+    finish_check(k);
 }
 
 static void on_running_xml(uint32_t code, const char *, const struct value *result, void *data)
 {
     struct standby_check *k = data;
-    struct bytes first = k->question;
-    const struct value *question;
     const char *xml;
-    [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    struct msgpack_sink m;
 
-    if (code != 0 || k->is_killed || !value_get_str(result, "xml", RUNNING_XML_BYTES_MAX, &xml) ||
-        msgpack_read(first.data, first.len, &a, &question) != 0) {
+    if (code == 0 && !is_cancelled(k) && value_get_str(result, "xml", TASK_OUTPUT_BYTES_MAX, &xml))
+        run_program(k, xml, on_guest_check_exit);
+    else
         finish_without_guest(k);
-        return;
-    }
-    k->question = (struct bytes)BYTES_INIT;
-    msgpack_sink_init(&m, &k->question);
-    sink_map_begin(&m.sink);
-    write_pairs(question, &m.sink);
-    sink_kv_str(&m.sink, "running_xml", xml);
-    sink_end(&m.sink);
-    run_program(k, question, on_guest_check_exit);
-    bytes_release(&first);
 }
 
 static void ask_owner_for_running_xml(struct standby_check *k)
 {
-    struct rpc_conn *conn = k->is_killed ? NULL : peers_get(k->config.peers, k->guest_owner);
+    struct rpc_conn *conn =
+        is_cancelled(k) ? NULL : peers_get(k->answer.standby->config.peers, k->guest_owner);
     struct message params;
 
+    k->answer.disk = (struct disk_report){};
     if (conn == NULL) {
         finish_without_guest(k);
         return;
     }
-    sink_kv_uint(message_begin_map(&params), "resource", k->resource);
+    sink_kv_uint(message_begin_map(&params), "resource", k->answer.resource);
     message_call(conn, "peer.running_xml", &params, RUNNING_XML_MS, on_running_xml, k);
 }
 
@@ -474,43 +464,21 @@ static bool needs_second_check(const struct resource *r, enum standby_depth dept
 
 /* ------------------------------------------------------------------ one check */
 
-static void on_check_exit(int end, void *data)
+static void on_check_exit(bool has_succeeded, char *output, size_t len, void *data)
 {
     struct standby_check *k = data;
-    struct disk_report disk = {0};
-    char *answer = read_config_test(k);
+    char *rest = read_config_test(k, output);
 
     k->process = NULL;
-    if (end == 0)
-        copy_sanitized_line(k->lack, standby_parse_disk_prediction(answer, &disk));
-    if (end == 0 && k->guest_owner != 0 && !is_missing_prerequisite(k->lack))
+    if (has_succeeded) {
+        k->answer.output = len < TASK_OUTPUT_BYTES_MAX ? arena_strdup(&k->arena, output) : NULL;
+        k->answer.lack =
+            copy_sanitized_line(k, standby_parse_disk_prediction(rest, &k->answer.disk));
+    }
+    if (has_succeeded && k->guest_owner != 0 && !is_missing_prerequisite(k->answer.lack))
         ask_owner_for_running_xml(k);
     else
-        finish_check(k, end == 0 ? k->lack : NULL, disk);
-}
-
-bool standby_check_missed_guest(const struct standby_check *k)
-{
-    return k->has_missed_guest;
-}
-
-const char *standby_check_running_xml(const struct standby_check *k)
-{
-    return k->output[0] == '<' && k->len < k->len_max && utf8_is_valid(k->output, k->len)
-               ? k->output
-               : NULL;
-}
-
-const char *standby_check_output(const struct standby_check *k)
-{
-    return k->output;
-}
-
-enum config_test_outcome standby_check_config_test(const struct standby_check *k,
-                                                   const char **ret_failure)
-{
-    *ret_failure = k->config_failure;
-    return k->config_test < CONFIG_TEST_OUTCOME_COUNT ? (unsigned)k->config_test : CONFIG_TEST_NONE;
+        finish_check(k);
 }
 
 bool must_block_manual_unit_start(const struct resource *r, uint32_t node)
@@ -540,41 +508,47 @@ const char *find_missing_type_or_setting(const struct standby_config *config,
     return NULL;
 }
 
-struct standby_check *standby_check_start(const struct standby_config *config,
-                                          const struct resource *r, enum standby_depth depth,
-                                          standby_check_done done, void *data)
+static struct standby_check *check_new(struct standby *s, standby_check_done done, void *data)
 {
-    const struct value empty = {.type = VALUE_MAP}; /* Fallback input; makes the check fail. */
-    [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    struct message m;
+    struct standby_check *k = xmalloc(sizeof *k);
 
-    write_check_input(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
-    const struct value *question = message_to_value(&m, &a);
-    struct standby_check *k =
-        standby_check_start_with_input(config, question != NULL ? question : &empty, done, data);
-
-    k->resource = r->id;
-    k->guest_owner = needs_second_check(r, depth, config->self) ? r->group->owner : 0;
+    *k = (struct standby_check){
+        .answer = {.standby = s, .config_failure = ""}, .done = done, .data = data};
     return k;
 }
 
-struct standby_check *standby_check_start_with_input(const struct standby_config *config,
-                                                     const struct value *question,
-                                                     standby_check_done done, void *data)
+struct standby_check *standby_check_start(struct standby *s, const struct resource *r,
+                                          enum standby_depth depth, standby_check_done done,
+                                          void *data)
 {
-    struct standby_check *k = xmalloc(sizeof *k);
-    struct msgpack_sink m;
+    struct standby_check *k = check_new(s, done, data);
 
-    *k = (struct standby_check){.config = *config, .done = done, .data = data};
-    msgpack_sink_init(&m, &k->question);
-    write_input_with_node_settings(config->file, question, &m.sink);
-    run_program(k, question, on_check_exit);
+    k->answer.resource = r->id;
+    k->depth = depth;
+    k->question = make_question(&s->config, r, depth, &k->arena);
+    k->guest_owner = needs_second_check(r, depth, s->config.self) ? r->group->owner : 0;
+    run_program(k, NULL, on_check_exit);
     return k;
+}
+
+void standby_check_on_request(struct standby *s, const struct value *question,
+                              standby_check_done done, void *data)
+{
+    if (s == NULL || s->closing || question == NULL || s->requested_checks == REQUESTS_MAX) {
+        done(&(struct standby_answer){.disk.why = ""}, data);
+        return;
+    }
+    struct standby_check *k = check_new(s, done, data);
+
+    s->requested_checks++;
+    k->is_requested = true;
+    k->question = value_copy(&k->arena, question);
+    run_program(k, NULL, on_check_exit);
 }
 
 void standby_check_kill(struct standby_check *k)
 {
-    k->is_killed = true;
+    k->answer.is_killed = true;
     if (k->process != NULL)
-        subprocess_kill(k->process);
+        check_process_kill(k->process);
 }

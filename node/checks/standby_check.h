@@ -12,10 +12,22 @@
 #define STANDBY_RUNNING_GUEST "the guest could not keep its memory there: "
 
 struct standby_check;
-/* Receives a readiness check's result. `lack` is "" if the resource could start, NULL if the check
- * itself failed, or else the missing prerequisite, which then replaces the prediction in `disk`. */
-typedef void (*standby_check_done)(const char *lack, const struct disk_report *disk, void *data);
-/* Get the kind of result that such an answer is. A mere warning, "WORD=...", has passed. */
+
+struct standby_answer {
+    struct standby *standby;
+    uint64_t resource;
+    /* "" if the resource could start, NULL if the check itself failed, or else the missing
+     * prerequisite, which then replaces the prediction in `disk`. */
+    const char *lack;
+    struct disk_report disk;
+    const char *output; /* All that was printed, in any encoding; NULL if the check has failed. */
+    enum config_test_outcome config_test;
+    const char *config_failure; /* The clause for the failure of that test. */
+    bool has_missed_guest;      /* The second check of a guest was due, and has given no result. */
+    bool is_killed;
+};
+typedef void (*standby_check_done)(const struct standby_answer *answer, void *data);
+/* Get the kind of result that a `lack` is. A mere warning, "WORD=...", has passed. */
 enum result_kind standby_answer_kind(const char *lack);
 
 static inline bool node_may_run_resource(const struct node *n, const struct resource *r)
@@ -61,12 +73,16 @@ enum standby_depth {
     STANDBY_THOROUGH,
     STANDBY_DEEP,        /* Like STANDBY_THOROUGH, but the result has no output of the service. */
     STANDBY_STRICT,      /* Like STANDBY_REGULAR, but ignores resource_depends_on_program(). */
-    STANDBY_PROBE,       /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
     STANDBY_CONFIG_TEST, /* On the owner: like STANDBY_REGULAR, with the configuration test. */
     /* Like STANDBY_REGULAR, but a move waits for the result, and would boot or resume a guest. */
     STANDBY_BEFORE_START,
     STANDBY_BEFORE_RESUME,
-    STANDBY_RUNNING_XML, /* On the owner: no check, but see standby_check_running_xml(). */
+    STANDBY_RUNNING_XML, /* On the owner: no check, but the output is the running guest. */
+    STANDBY_PROBE,       /* Like STANDBY_THOROUGH, but calls the driver's probe(). */
+    /* The rest are the tasks of resources/driver/unmanaged_task.h. */
+    STANDBY_FIND,
+    STANDBY_STOP,
+    STANDBY_STOP_IF_FROM_BOOT, /* Spare an instance that is known to be younger than the boot. */
 };
 /* Get the map that the program of a check of `r` would read, in the arena. */
 const struct value *standby_check_input(const struct standby_config *config,
@@ -77,22 +93,16 @@ const struct value *standby_check_input(const struct standby_config *config,
  * If a guest could boot here, but runs elsewhere and would keep its memory in a move, a second
  * check follows with the XML that its owner gives. A fault of that one begins with
  * STANDBY_RUNNING_GUEST. */
-struct standby_check *standby_check_start(const struct standby_config *config,
-                                          const struct resource *r, enum standby_depth depth,
-                                          standby_check_done done, void *data);
-/* Like standby_check_start(), for a map that standby_write_check_input() has written. */
-struct standby_check *standby_check_start_with_input(const struct standby_config *config,
-                                                     const struct value *question,
-                                                     standby_check_done done, void *data);
-/* Get the outcome of the configuration test, and the clause for its failure. Only for `done`. */
-enum config_test_outcome standby_check_config_test(const struct standby_check *k,
-                                                   const char **ret_failure);
-/* Get all that the check has printed, which may be no valid UTF-8. Only for `done`. */
-const char *standby_check_output(const struct standby_check *k);
-/* Return whether that second check was due, and has given no result. Only for `done`. */
-bool standby_check_missed_guest(const struct standby_check *k);
-/* Get what STANDBY_RUNNING_XML has printed; NULL if that is no whole XML. Only for `done`. */
-const char *standby_check_running_xml(const struct standby_check *k);
+struct standby_check *standby_check_start(struct standby *s, const struct resource *r,
+                                          enum standby_depth depth, standby_check_done done,
+                                          void *data);
 void standby_check_kill(struct standby_check *k);
+
+/* Write the node-independent input for a check of `r`, which need not exist yet. */
+void standby_write_check_input(const struct cluster *c, const struct resource *r, struct sink *s);
+/* Run a check with such an input, or with one that has a `task`. `done` is called once. The check
+ * fails from inside if too many of them run, or if `s` or `question` is NULL. */
+void standby_check_on_request(struct standby *s, const struct value *question,
+                              standby_check_done done, void *data);
 
 #endif

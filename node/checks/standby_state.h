@@ -5,8 +5,7 @@
 #include "groupmgr/groupmgr.h"
 #include "node/checks/queue.h"
 #include "node/checks/standby_check.h"
-
-enum { LACK_BYTES_MAX = 500, REQUESTS_MAX = 8 };
+#include "node/checks/unmanaged/probes.h"
 
 struct standby {
     struct standby_config config;
@@ -19,23 +18,9 @@ struct standby {
     void (*inspect)(struct check_job *job, void *data);
     void *inspector;
 
-    /* The search for unmanaged services: standby_unmanaged.c. */
-    struct unmanaged_state {
-        struct check_results in_pass, probed; /* The findings of the present pass; of the probes. */
-        uint64_t next_group; /* The id of the group with which the pass goes on; 0: none. */
-        struct unmanaged_search *searches;
-        unsigned search_count;
-    } unmanaged;
-
-    /* Checks on request, and for other nodes. */
-    struct requested {
-        struct standby_check *check; /* NULL: this entry is free. */
-        standby_predicted done;
-        standby_task_done printed;
-        void *data;
-    } requested[REQUESTS_MAX];
-    struct served_check *served_checks;
-    unsigned served_firewall_tests;
+    struct check_process *processes;
+    struct unmanaged_state unmanaged;
+    unsigned requested_checks, served_checks, served_firewall_tests; /* How many are running. */
 
     /* The exchange of results. */
     uint64_t send_at_ms;
@@ -45,8 +30,5 @@ struct standby {
         uint64_t at_ms;
     } received[NODES_MAX];
 };
-
-void standby_kill_served_checks(struct standby *s);
-void standby_kill_unmanaged_searches(struct standby *s);
 
 #endif

@@ -5,27 +5,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <utlist.h>
 
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/resources/sets.h"
-#include "net/msgpack.h"
+#include "node/checks/check_process.h"
 #include "node/checks/standby_state.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/host/config/config.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/stop_timeouts.h"
 #include "node/services/redact.h"
-#include "resources/os/subprocess.h"
 #include "resources/schema/types.h"
 
-enum {
-    VISITS_PER_SEARCH = 1000,
-    OUTPUT_BYTES_MAX = 1 << 16,
-    SEARCHES_MAX = 8,
-};
+enum { VISITS_PER_SEARCH = 1000, OUTPUT_BYTES_MAX = 1 << 16 };
 
 struct sought {
     uint64_t resource, operation;
@@ -33,15 +27,12 @@ struct sought {
 
 struct unmanaged_search {
     struct standby *standby;
-    struct subprocess *process;
-    struct bytes input, output;
-    struct msgpack_sink msgpack; /* Writes `input`. */
+    struct message input;
+    struct sink *out; /* Writes `input`. */
     struct sought *sought;
     unsigned count;
-    bool has_failed;
     standby_found_unmanaged done;
     void *data;
-    struct unmanaged_search *next;
 };
 
 /* ----------------------------------------------------------------- one search */
@@ -52,10 +43,9 @@ static struct unmanaged_search *search_new(struct standby *s, standby_found_unma
     struct unmanaged_search *k = xcalloc(1, sizeof *k);
 
     *k = (struct unmanaged_search){.standby = s, .done = done, .data = data};
-    msgpack_sink_init(&k->msgpack, &k->input);
-    sink_map(&k->msgpack.sink, 2);
-    sink_kv_str(&k->msgpack.sink, "node", s->config.file->node);
-    sink_kv_array_begin(&k->msgpack.sink, "resources");
+    k->out = message_begin_map(&k->input);
+    sink_kv_str(k->out, "node", s->config.file->node);
+    sink_kv_array_begin(k->out, "resources");
     return k;
 }
 
@@ -72,7 +62,7 @@ static void search_add_if_sought(struct unmanaged_search *k, const struct resour
 {
     const struct standby_config *config = &k->standby->config;
     const struct node *self = cluster_node(replica_cluster(config->replica), config->self);
-    struct sink *out = &k->msgpack.sink;
+    struct sink *out = k->out;
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     if (self == NULL ||
@@ -100,13 +90,12 @@ static void search_add_if_sought(struct unmanaged_search *k, const struct resour
 }
 
 /* The output is in the order of the input. */
-static void parse_findings(struct unmanaged_search *k, struct check_results *ret)
+static void parse_findings(const struct unmanaged_search *k, char *output,
+                           struct check_results *ret)
 {
     unsigned next = 0;
 
-    bytes_append(&k->output, "", 1);
-    for (char *line = (char *)k->output.data, *end; (end = strchr(line, '\n')) != NULL;
-         line = end + 1) {
+    for (char *line = output, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
         char *instance, text[48];
         uint64_t id = strtoull(line, &instance, 10);
 
@@ -121,76 +110,52 @@ static void parse_findings(struct unmanaged_search *k, struct check_results *ret
     check_results_sort(ret);
 }
 
-static void note_outcomes(const struct unmanaged_search *k, const struct check_results *found)
+static void note_outcome(const struct standby_config *config, uint64_t id, bool is_found,
+                         bool is_whole)
 {
-    const struct standby_config *config = &k->standby->config;
-
-    for (unsigned i = 0; i < k->count; i++) {
-        const struct sought *one = &k->sought[i];
-
-        if (check_results_find(found, config->self, one->resource) != NULL)
-            check_record_note(config->record, CHECK_PROBE, one->resource, RESULT_FAULT,
-                              UNMANAGED_TEXT_FOUND);
-        else
-            check_record_note(config->record, CHECK_PROBE, one->resource,
-                              k->has_failed ? RESULT_NOT_POSSIBLE : RESULT_PASSED,
-                              k->has_failed ? "the search failed or timed out"
-                                            : UNMANAGED_TEXT_ABSENT);
-    }
+    if (cluster_resource(replica_cluster(config->replica), id) == NULL)
+        return;
+    if (is_found)
+        check_record_note(config->record, CHECK_PROBE, id, RESULT_FAULT, UNMANAGED_TEXT_FOUND);
+    else
+        check_record_note(config->record, CHECK_PROBE, id,
+                          is_whole ? RESULT_PASSED : RESULT_NOT_POSSIBLE,
+                          is_whole ? UNMANAGED_TEXT_ABSENT : "the search failed or timed out");
 }
 
 /* A search that was killed has still printed what it found before it hung. */
-static void search_finish(struct unmanaged_search *k)
-{
-    struct check_results found = {0};
-
-    parse_findings(k, &found);
-    note_outcomes(k, &found);
-    k->done(&found, k->data);
-    check_results_release(&found);
-    bytes_release(&k->input);
-    bytes_release(&k->output);
-    free(k->sought);
-    free(k);
-}
-
-static void on_search_exit(int end, void *data)
+static void on_search_exit(bool is_whole, char *output, size_t, void *data)
 {
     struct unmanaged_search *k = data;
-    struct standby *s = k->standby;
+    const struct standby_config *config = &k->standby->config;
+    [[gnu::cleanup(check_results_release)]] struct check_results found = {};
 
-    k->has_failed = end != 0;
-    if (k->has_failed && !s->closing)
-        log_debug("standby", "the search for unmanaged services has failed (%d)", end);
-    LL_DELETE(s->unmanaged.searches, k);
-    s->unmanaged.search_count--;
-    search_finish(k);
+    k->standby->unmanaged.searching--;
+    parse_findings(k, output, &found);
+    for (unsigned i = 0; i < k->count; i++)
+        note_outcome(config, k->sought[i].resource,
+                     check_results_find(&found, config->self, k->sought[i].resource) != NULL,
+                     is_whole);
+    k->done(&found, k->data);
+    free(k->sought);
+    free(k);
 }
 
 /* Takes `k`. Its `done` is called at once if there is nothing to search for. */
 static void search_start(struct unmanaged_search *k)
 {
-    struct standby *s = k->standby;
+    const struct check_program program = {NULL, "find-unmanaged",
+                                          check_table[CHECK_SEARCH].limit_ms, OUTPUT_BYTES_MAX,
+                                          on_search_exit};
 
-    sink_end(&k->msgpack.sink);
-    if (k->count == 0) {
-        search_finish(k);
+    sink_end(k->out);
+    k->standby->unmanaged.searching++;
+    if (k->count > 0) {
+        check_process_start(k->standby, program, &k->input, k);
         return;
     }
-    char *program = xstrdup(s->config.file->monitor);
-    const struct subprocess_plan plan = {.args =
-                                             (char *[]){program, (char[]){"find-unmanaged"}, NULL},
-                                         .input = &k->input,
-                                         .timeout_ms = check_table[CHECK_SEARCH].limit_ms,
-                                         .output = &k->output,
-                                         .output_bytes_max = OUTPUT_BYTES_MAX,
-                                         .done = on_search_exit,
-                                         .data = k};
-
-    LL_PREPEND(s->unmanaged.searches, k);
-    s->unmanaged.search_count++;
-    subprocess_start(s->config.loop, &plan, &k->process);
-    free(program);
+    message_release(&k->input);
+    on_search_exit(true, (char[]){""}, 0, k);
 }
 
 /* ------------------------------------------------------------ periodic passes */
@@ -208,26 +173,6 @@ static void log_changed_findings(const struct standby *s, const struct check_res
             log_info("standby", "%s %s on this node outside the cluster's control", r->name,
                      is_new ? "runs" : "no longer runs");
     }
-}
-
-static void merge_own_findings(struct standby *s)
-{
-    const struct check_results *searched = check_record_own(s->config.record, CHECK_SEARCH, 0);
-    [[gnu::cleanup(check_results_release)]] struct check_results all = {0};
-
-    check_results_add_all(&all, &s->unmanaged.probed);
-    RESULTS_EACH (found, searched)
-        if (check_results_find(&s->unmanaged.probed, found->node, found->resource) == NULL)
-            check_results_append(&all, found);
-    check_record_put(s->config.record, CHECK_UNMANAGED, 0, &all, false);
-}
-
-void standby_set_probed_services(struct standby *s, const struct check_results *own)
-{
-    check_results_release(&s->unmanaged.probed);
-    check_results_add_all(&s->unmanaged.probed, own);
-    check_results_sort(&s->unmanaged.probed);
-    merge_own_findings(s);
 }
 
 /* While there is a finding, the passes follow quickly, so that its warning ends soon. */
@@ -248,7 +193,7 @@ static void on_periodic_search_done(const struct check_results *found, void *dat
     log_changed_findings(s, in_pass, last, true);
     log_changed_findings(s, last, in_pass, false);
     check_job_record(job, CHECK_SEARCH, in_pass);
-    merge_own_findings(s);
+    probes_publish(s);
     check_job_finish_with_period(job, in_pass->count > 0 ? row->fault_period_ms : row->period_ms);
 }
 
@@ -284,11 +229,9 @@ void search_run(struct check_job *job, const struct resource *)
 
 /* ------------------------------------------------------------------- requests */
 
-bool standby_find_unmanaged(struct standby *s, const struct value *ids,
-                            standby_found_unmanaged done, void *data)
+void search_resources(struct standby *s, const struct value *ids, standby_found_unmanaged done,
+                      void *data)
 {
-    if (s == NULL || s->closing || s->unmanaged.search_count >= SEARCHES_MAX)
-        return false;
     struct unmanaged_search *k = search_new(s, done, data);
 
     VALUE_EACH (id, ids)
@@ -296,11 +239,4 @@ bool standby_find_unmanaged(struct standby *s, const struct value *ids,
             search_add_if_sought(k, cluster_resource(replica_cluster(s->config.replica), id->uint),
                                  true);
     search_start(k);
-    return true;
-}
-
-void standby_kill_unmanaged_searches(struct standby *s)
-{
-    for (const struct unmanaged_search *k = s->unmanaged.searches; k != NULL; k = k->next)
-        subprocess_kill(k->process);
 }

@@ -6,9 +6,11 @@
 #include "node/checks/files/recorder.h"
 #include "node/checks/firewall.h"
 #include "node/checks/guest_summaries.h"
+#include "node/checks/guest_sync.h"
 #include "node/checks/node_checks.h"
 #include "node/checks/ports.h"
 #include "node/checks/prerequisites.h"
+#include "node/checks/unmanaged/probes.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/services/disk_settings.h"
 #include "resources/driver/protocol.h"
@@ -55,7 +57,7 @@ const struct check_row check_table[CHECK_COUNT] = {
                              .limit_ms = DRIVER_SILENCE_MS, .confirmations = 1,
                              .confirm_ms = 5 * SECOND, .starts_late = true,
                              .run = configuration_run, .covers = configuration_covers,
-                             .need = configuration_need,
+                             .need = configuration_need, .is_obsolete = configuration_is_obsolete,
                              .state_bytes = sizeof(struct configuration_state),
                              .task = "check the configuration of",
                              .finding = "fails a test of the configuration of"},
@@ -65,8 +67,11 @@ const struct check_row check_table[CHECK_COUNT] = {
                         .covers = configuration_covers, .need = firewall_need,
                         .state_bytes = sizeof(struct firewall_state),
                         .task = "test its firewall for", .finding = "blocks a port of"},
-    /* CHECK_SEARCH and node/checks/unmanaged/probes.h provide this and CHECK_UNMANAGED. */
-    [CHECK_PROBE] = {"probe", SCOPE_RESOURCE, .task = "probe for a second instance of",
+    /* The results for the resources that are not probed come from CHECK_SEARCH. */
+    [CHECK_PROBE] = {"probe", SCOPE_RESOURCE, COST_PROBE, .is_for_all_nodes = true,
+                     .run = probe_run, .covers = probe_covers, .need = probe_need,
+                     .is_obsolete = probe_is_obsolete, .state_bytes = sizeof(struct watched),
+                     .release = probe_release, .task = "probe for a second instance of",
                      .finding = "has found an instance of"},
 
     [CHECK_DESCRIPTION] = {"descriptions", SCOPE_RESOURCE, COST_BATCH, .period_ms = 30 * SECOND,
@@ -84,8 +89,11 @@ const struct check_row check_table[CHECK_COUNT] = {
     [CHECK_SEARCH] = {"search", SCOPE_NODE, .period_ms = 10 * SECOND, .fault_period_ms = 2 * SECOND,
                       .limit_ms = 10 * SECOND, .run = search_run, .need = search_need},
     [CHECK_UNMANAGED] = {"unmanaged", SCOPE_NODE, .sent_max = 100},
-    /* The results of node/calls/guests/sync_schedule.h and node/checks/unmanaged/boot_stops.h. */
-    [CHECK_DEFINITIONS] = {"definitions", SCOPE_NODE, .sent_max = 100},
+    [CHECK_DEFINITIONS] = {"definitions", SCOPE_RESOURCE, COST_SYNC, .sent_max = 100,
+                           .is_for_all_nodes = true, .run = guest_sync_run,
+                           .covers = guest_sync_covers, .need = guest_sync_need,
+                           .state_bytes = sizeof(struct guest_sync), .release = guest_sync_release},
+    /* The results of node/checks/unmanaged/boot_stops.h, which must work without a state. */
     [CHECK_BOOT_STOPS] = {"boot_stops", SCOPE_NODE, .sent_max = 100},
 };
 

@@ -50,6 +50,8 @@ enum check_cost {
     COST_BATCH,   /* One process serves many jobs, which become due together. */
     COST_PROCESS, /* A job is a process. One is started each second for each urgency. */
     COST_CALL,    /* A job calls another node. Likewise, but apart from the processes. */
+    COST_PROBE,   /* Likewise for the probes of agents and scripts, */
+    COST_SYNC,    /* and for the tasks that keep libvirt's copies of guests up to date. */
     COST_COUNT
 };
 
@@ -71,17 +73,22 @@ struct check_row {
     unsigned sent_max; /* How many results the other nodes get, apart from the defects. */
     bool starts_late;  /* The first run comes only after one period. */
     bool is_lasting;   /* The results of another node outlast its silence. */
+    /* The row also runs on a node that is down or leaving, or is no possible owner. */
+    bool is_for_all_nodes;
     /* The row whose `run` makes these results, too; 0: none. */
     enum check_id made_by;
 
     /* Start the check, and call check_job_finish() when it has ended, perhaps from inside. Without
      * this function, another row or module provides the results. */
     void (*run)(struct check_job *job, const struct resource *r);
-    /* Return whether `self`, a possible owner of `r`, has a job for it. Every row of SCOPE_RESOURCE
-     * with a `run` has this. */
+    /* Return whether `self` has a job for `r`. Every row of SCOPE_RESOURCE with a `run` has this.
+     */
     bool (*covers)(const struct node *self, const struct resource *r);
     /* Called every second; `r` is null with SCOPE_NODE. Without it, the answer is NEED_RUN. */
     enum check_need (*need)(struct check_job *job, const struct resource *r);
+    /* Return whether the job's program must be killed now. It is called before the executor learns
+     * of a new state, if it is set. */
+    bool (*is_obsolete)(struct check_job *job);
     size_t state_bytes; /* The size of the job's `state`. */
     /* Called before a job is freed, if it is set. */
     void (*release)(struct check_job *job);

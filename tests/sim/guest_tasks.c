@@ -1,5 +1,5 @@
-/* Simulated nodes have no libvirt (node/calls/guests/tasks.h). */
-#include "node/calls/guests/tasks.h"
+/* Simulated nodes have no libvirt (node/checks/guest_tasks.h). */
+#include "node/checks/guest_tasks.h"
 #include "resources/os/foreign_text.h"
 
 struct guest_tasks *guest_tasks_open(const struct standby_config *config)

@@ -16,7 +16,6 @@ enum { DELAY_MS = 300, REPORT_MS = 10000 };
 
 struct probes {
     struct standby_config config;
-    const struct executor *executor;
     uv_timer_t timer;
     uint64_t incarnation;
     bool closing;
@@ -63,45 +62,41 @@ static bool any_resource_wants_stops(const struct cluster *c)
     return false;
 }
 
-void probes_on_state_change(struct probes *p)
+void standby_on_state_change(struct standby *, const struct command *)
 {
-    if (p == NULL || p->closing || p->incarnation == executor_incarnation(p->executor) ||
+    struct probes *p = sim.current->probes;
+
+    if (p == NULL || p->closing || p->incarnation == executor_incarnation(p->config.executor) ||
         !any_resource_wants_stops(replica_cluster(p->config.replica)))
         return;
-    p->incarnation = executor_incarnation(p->executor);
+    p->incarnation = executor_incarnation(p->config.executor);
     uv_timer_start(&p->timer, stop_instances, DELAY_MS, 0);
 }
 
-bool probes_find_unmanaged(struct probes *p, const struct value *ids, standby_found_unmanaged done,
-                           void *data)
+bool standby_find_unmanaged(struct standby *, const struct value *, standby_found_unmanaged, void *)
 {
-    (void)p;
-    (void)ids;
-    (void)done;
-    (void)data;
     return false;
 }
 
-struct probes *probes_open(const struct standby_config *config, struct standby *standby,
-                           const struct executor *executor)
+/* The views take a daemon without a struct standby for one that needs no checks. */
+struct standby *standby_open(const struct standby_config *config)
 {
-    struct probes *p = calloc(1, sizeof *p);
+    struct probes *p = sim.current->probes = calloc(1, sizeof *p);
 
-    (void)standby;
     p->config = *config;
-    p->executor = executor;
     uv_timer_init(config->loop, &p->timer);
     p->timer.data = p;
-    return p;
+    return NULL;
 }
 
-void probes_close(struct probes *p)
+void standby_close(struct standby *)
 {
-    p->closing = true;
-    uv_close((uv_handle_t *)&p->timer, NULL);
+    sim.current->probes->closing = true;
+    uv_close((uv_handle_t *)&sim.current->probes->timer, NULL);
 }
 
-void probes_free(struct probes *p)
+void standby_free(struct standby *)
 {
-    free(p);
+    free(sim.current->probes);
+    sim.current->probes = NULL;
 }

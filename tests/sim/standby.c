@@ -1,4 +1,4 @@
-/* Simulated nodes run no standby checks (node/checks/standby.h). */
+/* Simulated nodes run no standby checks (node/checks/standby.h). probes.c opens and closes them. */
 #include "node/checks/standby.h"
 
 #include "node/checks/files/describer.h"
@@ -17,27 +17,6 @@ bool check_is_expected(const struct node *, const struct resource *, enum check_
     return false;
 }
 
-struct standby *standby_open(const struct standby_config *config)
-{
-    (void)config;
-    return NULL;
-}
-
-void standby_close(struct standby *s)
-{
-    (void)s;
-}
-
-void standby_free(struct standby *s)
-{
-    (void)s;
-}
-
-void standby_on_state_change(struct standby *s)
-{
-    (void)s;
-}
-
 const struct check_record *standby_record(const struct standby *)
 {
     return NULL;
@@ -51,21 +30,20 @@ void standby_set_inspector(struct standby *, void (*)(struct check_job *, void *
 
 void standby_recheck_if_result_differs(struct standby *, uint64_t, bool) {}
 
-void standby_predict_disk_protection(struct standby *s, const struct value *question,
-                                     standby_predicted done, void *data)
+void standby_check_on_request(struct standby *, const struct value *, standby_check_done done,
+                              void *data)
 {
-    (void)s;
-    (void)question;
-    done(&(struct guard_prediction){0}, "", data);
+    done(&(struct standby_answer){.disk.why = ""}, data);
 }
 
-void standby_run_task(struct standby *s, const struct value *question, standby_task_done done,
-                      void *data)
+struct standby_check *standby_check_start(struct standby *, const struct resource *,
+                                          enum standby_depth, standby_check_done, void *)
 {
-    (void)s;
-    (void)question;
-    done(NULL, data);
+    fail("a simulated node runs a standby check");
+    return NULL;
 }
+
+void standby_check_kill(struct standby_check *) {}
 
 void standby_serve_move_check(struct standby *s, const struct value *params,
                               struct rpc_request *request)

@@ -1,4 +1,4 @@
-/* Puts one question of tasks.h to several nodes at once, which may include this node.
+/* Puts one question of guest_tasks.h to several nodes at once, which may include this node.
  *
  *   peer.guest  {resource, task?, definition?} -> {output} or {failure}
  *
@@ -8,7 +8,7 @@
 #define HOLDFAST_NODE_CALLS_GUESTS_ASK_NODES_H
 
 #include "groupmgr/groupmgr.h"
-#include "node/calls/guests/tasks.h"
+#include "node/checks/guest_tasks.h"
 
 struct api;
 

@@ -68,7 +68,6 @@ struct api_config {
     struct fence *fence;
     struct self_report *exposure;
     struct standby *standby;
-    struct probes *probes;
     struct guest_tasks *guest_tasks;
     struct resets *resets;
     struct type_report *catalog;

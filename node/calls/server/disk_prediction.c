@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "net/msgpack.h"
 #include "node/calls/server/server.h"
-#include "node/checks/standby.h"
+#include "node/checks/standby_check.h"
 #include "node/peers/inquiry.h"
 #include "node/peers/relay/relay.h"
 #include "node/services/disk_settings.h"
@@ -63,12 +63,13 @@ static void add_node_disk_protection(struct prediction *p, uint32_t node,
     p->unanswered--;
 }
 
-static void on_local_disk_protection_result(const struct guard_prediction *guard, const char *text,
-                                            void *data)
+static void on_local_disk_protection_result(const struct standby_answer *answer, void *data)
 {
     struct prediction *p = data;
+    const struct guard_prediction guard = {.guard = answer->disk.guard,
+                                           .flags = answer->disk.flags};
 
-    add_node_disk_protection(p, p->self, guard, text);
+    add_node_disk_protection(p, p->self, &guard, answer->disk.why);
     inquiry_unref(&p->inquiry);
 }
 
@@ -87,9 +88,8 @@ static void predict_local_disk_protection(struct prediction *p)
     p->has_asked_self = true;
     inquiry_ref(&p->inquiry);
     (void)msgpack_read(p->params.data, p->params.len, &a, &params);
-    standby_predict_disk_protection(p->request->api->config.standby,
-                                    value_get_map(params, "question"),
-                                    on_local_disk_protection_result, p);
+    standby_check_on_request(p->request->api->config.standby, value_get_map(params, "question"),
+                             on_local_disk_protection_result, p);
 }
 
 static bool ask_owners_for_disk_protection(void *data)
@@ -183,17 +183,19 @@ void disk_prediction_start(const struct request *r, disk_prediction_done done, v
     relay_read(r->api->config.relay, limit_ms, query_disk_protection_after_barrier, p);
 }
 
-static void reply_to_peer(const struct guard_prediction *guard, const char *text, void *data)
+static void reply_to_peer(const struct standby_answer *answer, void *data)
 {
+    const struct guard_prediction guard = {.guard = answer->disk.guard,
+                                           .flags = answer->disk.flags};
     struct message result;
 
-    check_result_write(&(struct check_result){.prediction = *guard, .text = text},
+    check_result_write(&(struct check_result){.prediction = guard, .text = answer->disk.why},
                        message_begin(&result));
     message_reply(data, &result);
 }
 
 void disk_prediction_serve(const struct request *r)
 {
-    standby_predict_disk_protection(r->api->config.standby, value_get_map(r->params, "question"),
-                                    reply_to_peer, r->rpc);
+    standby_check_on_request(r->api->config.standby, value_get_map(r->params, "question"),
+                             reply_to_peer, r->rpc);
 }

@@ -12,7 +12,7 @@
 #include "net/message.h"
 #include "node/calls/server/deferred.h"
 #include "node/calls/server/server.h"
-#include "node/checks/standby.h"
+#include "node/checks/standby_check.h"
 #include "node/peers/inquiry.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/stop_timeouts.h"
@@ -139,8 +139,9 @@ static void on_peer_answer(const struct inquiry_answer *answer, void *data)
     record_output(data, answer->node, (const char *)output, len, CHECK_FAILED);
 }
 
-static void on_local_output(const char *output, void *data)
+static void on_local_output(const struct standby_answer *answer, void *data)
 {
+    const char *output = answer->output;
     struct take_over *t = data;
 
     record_output(t, config_of(t)->self, output, output != NULL ? strlen(output) : 0, CHECK_FAILED);
@@ -156,7 +157,8 @@ static bool ask_node(struct take_over *t, uint32_t id)
         return inquiry_ask(&t->inquiry, id, "peer.take_over", &t->params, STANDBY_TAKE_OVER_MS);
     inquiry_ref(&t->inquiry);
     (void)msgpack_read(t->params.data, t->params.len, &a, &params);
-    standby_run_task(config_of(t)->standby, value_get_map(params, "question"), on_local_output, t);
+    standby_check_on_request(config_of(t)->standby, value_get_map(params, "question"),
+                             on_local_output, t);
     return true;
 }
 
@@ -299,8 +301,9 @@ void take_over_serve(const struct request *r)
     inquiry_start(&t->inquiry, &plan, r->api->config.peers, t);
 }
 
-static void reply_to_peer(const char *output, void *data)
+static void reply_to_peer(const struct standby_answer *answer, void *data)
 {
+    const char *output = answer->output;
     struct message result;
 
     if (output == NULL) {
@@ -313,6 +316,6 @@ static void reply_to_peer(const char *output, void *data)
 
 void take_over_serve_peer(const struct request *r)
 {
-    standby_run_task(r->api->config.standby, value_get_map(r->params, "question"), reply_to_peer,
-                     r->rpc);
+    standby_check_on_request(r->api->config.standby, value_get_map(r->params, "question"),
+                             reply_to_peer, r->rpc);
 }

@@ -16,19 +16,16 @@ static void *comparisons_check_start(struct inspection *in)
     const struct cluster *c = inspection_get_cluster_state(in);
     const struct node *self = cluster_node(c, in->config->self);
     struct comparisons_check *k = arena_alloc(in->a, sizeof *k);
-    size_t capacity = 1;
 
     k->in = in;
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        capacity += g->resource_count;
-    k->ids = arena_alloc(in->a, capacity * sizeof *k->ids);
-    for (const struct group *g = NULL; self != NULL && (g = cluster_next_group(c, g)) != NULL;) {
-        for (unsigned i = 0; i < g->resource_count; i++) {
-            queue_ask(in->config->standby, CHECK_FILES, g->resources[i]);
-            if (check_is_expected(self, g->resources[i], CHECK_FIREWALL))
-                queue_ask(in->config->standby, CHECK_FIREWALL, g->resources[i]);
-            k->ids[k->count++] = g->resources[i]->id;
-        }
+    k->ids = inspection_list_resources(in, node_may_run_resource, &k->count);
+    queue_ask(in->config->standby, CHECK_GUESTS, NULL);
+    for (unsigned i = 0; i < k->count; i++) {
+        const struct resource *r = cluster_resource(c, k->ids[i]);
+
+        queue_ask(in->config->standby, CHECK_FILES, r);
+        if (check_is_expected(self, r, CHECK_FIREWALL))
+            queue_ask(in->config->standby, CHECK_FIREWALL, r);
     }
     standby_flush(in->config->standby);
     return k;
@@ -87,7 +84,21 @@ static bool comparisons_check_poll(void *state, uint64_t)
 
     while (k->answered < k->count && has_answers(k->in, k->ids[k->answered]))
         k->answered++;
-    return k->answered == k->count && !inspection_runs_check(k->in, &check_resources);
+    return k->answered == k->count && queue_has_answered(k->in->config->standby, CHECK_GUESTS, 0) &&
+           !inspection_runs_check(k->in, &check_resources);
+}
+
+static void add_guest_summaries(struct inspection *in)
+{
+    const struct standby *s = in->config->standby;
+    const struct check_job *job = queue_find(s, CHECK_GUESTS, 0);
+    bool has_answered = queue_has_answered(s, CHECK_GUESTS, 0);
+
+    if (has_answered)
+        check_results_add_all(&in->guests, check_record_own(standby_record(s), CHECK_GUESTS, 0));
+    if (!has_answered || (job != NULL && job->has_failed))
+        findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
+                     "Node %s did not finish reading the definitions of its guests.", in->node);
 }
 
 static void comparisons_check_finish(void *state)
@@ -96,6 +107,7 @@ static void comparisons_check_finish(void *state)
     struct inspection *in = k->in;
     unsigned unfinished = 0;
 
+    add_guest_summaries(in);
     check_results_sort(&in->lacks);
     for (unsigned i = 0; i < k->count; i++) {
         const struct resource *r = cluster_resource(inspection_get_cluster_state(in), k->ids[i]);

@@ -1,12 +1,10 @@
 /* Checks whether this node could start each resource that it may own, online or not. */
 #include "base/format/scan.h"
 #include "base/format/shell_quote.h"
-#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/calls/validate/inspection.h"
-#include "node/checks/guest_summaries.h"
 #include "node/checks/ports.h"
-#include "node/checks/standby_check.h"
+#include "node/checks/standby_state.h"
 #include "node/services/disk_settings.h"
 #include "node/services/redact.h"
 #include "node/services/type_report.h"
@@ -21,9 +19,7 @@ enum { RUNNING_MAX = 8, VISITS_PER_STEP = 50, TYPES_MS = 3000 };
 
 struct resources_check {
     struct inspection *in;
-    struct standby_config config;
     bool knows_types;
-    struct summaries_process *summarizing; /* The process that summarizes the guests, or NULL. */
     uint64_t *ids;
     unsigned count, next;
     struct slot {
@@ -180,8 +176,9 @@ static const struct resource *free_slot_and_get_resource(struct slot *slot)
                            : cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 }
 
-static void on_resource_recheck_done(const char *lack, const struct disk_report *, void *data)
+static void on_resource_recheck_done(const struct standby_answer *answer, void *data)
 {
+    const char *lack = answer->lack;
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
     const struct resource *r = free_slot_and_get_resource(slot);
@@ -199,12 +196,14 @@ static void recheck_without_dependencies(struct slot *slot, const struct resourc
     if (!resource_depends_on_program(r) || disk_type_uses_storage(r->type))
         return;
     slot->of->in->holds++;
-    slot->check =
-        standby_check_start(&slot->of->config, r, STANDBY_STRICT, on_resource_recheck_done, slot);
+    slot->check = standby_check_start(slot->of->in->config->standby, r, STANDBY_STRICT,
+                                      on_resource_recheck_done, slot);
 }
 
-static void on_resource_check_done(const char *lack, const struct disk_report *disk, void *data)
+static void on_resource_check_done(const struct standby_answer *answer, void *data)
 {
+    const struct disk_report *disk = &answer->disk;
+    const char *lack = answer->lack;
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
     const struct resource *r = free_slot_and_get_resource(slot);
@@ -237,7 +236,7 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct type *t = get_type_for_redaction(inspection_get_cluster_state(in), r, &a);
     const char *fault = t != NULL ? find_settings_error_preventing_start(t, r, &a) : NULL;
-    const char *lack = find_missing_type_or_setting(&k->config, r, &a);
+    const char *lack = find_missing_type_or_setting(&in->config->standby->config, r, &a);
 
     check_promotion_score(in, r);
     check_resource_ports_are_free(in, r, t);
@@ -253,14 +252,14 @@ static void check_resource(struct resources_check *k, const struct resource *r, 
 
         in->resources++;
         findings_add(&in->findings, f, "No node could start resource %s: %s.", r->name, fault);
-    } else if (lack != NULL || !resource_needs_driver_check(r, k->config.self)) {
+    } else if (lack != NULL || !resource_needs_driver_check(r, in->config->self)) {
         record_check_result(in, r, lack != NULL ? lack : "");
     } else {
         in->holds++;
         *slot = (struct slot){
-            .of = k, .id = r->id, .is_standby = !resource_is_active_on_node(r, k->config.self)};
-        slot->check =
-            standby_check_start(&k->config, r, STANDBY_THOROUGH, on_resource_check_done, slot);
+            .of = k, .id = r->id, .is_standby = !resource_is_active_on_node(r, in->config->self)};
+        slot->check = standby_check_start(in->config->standby, r, STANDBY_THOROUGH,
+                                          on_resource_check_done, slot);
     }
 }
 
@@ -272,48 +271,14 @@ static void on_installed_types_scanned(void *data)
     inspection_unref(k->in);
 }
 
-static void add_unfinished_summary_finding(struct inspection *in)
-{
-    findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
-                 "Node %s did not finish reading the definitions of its guests.", in->node);
-}
-
-static void on_guests_summarized(const struct check_results *summaries, bool is_whole, void *data)
-{
-    struct resources_check *k = data;
-
-    check_results_add_all(&k->in->guests, summaries);
-    if (!is_whole && k->summarizing != NULL)
-        add_unfinished_summary_finding(k->in);
-    k->summarizing = NULL;
-    inspection_unref(k->in);
-}
-
 static void *resources_check_start(struct inspection *in)
 {
-    const struct api_config *config = in->config;
-    const struct cluster *c = inspection_get_cluster_state(in);
-    const struct node *self = cluster_node(c, config->self);
     struct resources_check *k = arena_alloc(in->a, sizeof *k);
-    size_t capacity = 1;
 
     k->in = in;
-    k->config = (struct standby_config){.loop = config->loop,
-                                        .file = config->file,
-                                        .replica = config->replica,
-                                        .peers = config->peers,
-                                        .self = config->self};
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        capacity += g->resource_count;
-    k->ids = arena_alloc(in->a, capacity * sizeof *k->ids);
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        if (self != NULL && group_is_allowed_on(g, self))
-            for (unsigned i = 0; i < g->resource_count; i++)
-                if (!resource_is_unused_on(g->resources[i], self))
-                    k->ids[k->count++] = g->resources[i]->id;
-    k->summarizing = summaries_start(&k->config, false, on_guests_summarized, k);
-    in->holds += k->summarizing != NULL ? 2 : 1;
-    type_report_refresh(config->catalog, on_installed_types_scanned, k);
+    k->ids = inspection_list_resources(in, node_may_run_resource, &k->count);
+    in->holds++;
+    type_report_refresh(in->config->catalog, on_installed_types_scanned, k);
     return k;
 }
 
@@ -338,7 +303,7 @@ static void kill_check_if_starting(struct slot *slot)
     const struct resource *r =
         cluster_resource(inspection_get_cluster_state(slot->of->in), slot->id);
 
-    if (slot->is_standby && r != NULL && resource_is_active_on_node(r, slot->of->config.self))
+    if (slot->is_standby && r != NULL && resource_is_active_on_node(r, slot->of->in->config->self))
         kill_check(slot, STANDBY_UNCHECKED "the resource began to start on that node");
 }
 
@@ -347,7 +312,7 @@ static bool resources_check_poll(void *state, uint64_t elapsed_ms)
 {
     struct resources_check *k = state;
     struct slot *idle = NULL;
-    bool is_done = k->next == k->count && k->summarizing == NULL;
+    bool is_done = k->next == k->count;
 
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++) {
         if (slot->check != NULL)
@@ -375,11 +340,6 @@ static void resources_check_finish(void *state)
     for (struct slot *slot = k->slots; slot < k->slots + RUNNING_MAX; slot++)
         if (slot->check != NULL)
             kill_check(slot, STANDBY_UNCHECKED OUT_OF_TIME);
-    if (k->summarizing != NULL) {
-        summaries_kill(k->summarizing);
-        k->summarizing = NULL;
-        add_unfinished_summary_finding(in);
-    }
     if (k->next < k->count)
         findings_add(&in->findings, make_not_checked_finding(in->node, "node", in->node),
                      "Node %s had no time to check %u of %u resources.", in->node,

@@ -7,7 +7,7 @@
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/calls/validate/inspection.h"
-#include "node/checks/standby_check.h"
+#include "node/checks/standby_state.h"
 #include "node/services/executor/executor.h"
 #include "resources/schema/types.h"
 
@@ -15,7 +15,6 @@ enum { RUNNING_MAX = 4 };
 
 struct services_check {
     struct inspection *in;
-    struct standby_config config;
     uint64_t *ids;
     unsigned count, next;
     struct slot {
@@ -31,12 +30,14 @@ static void record_probe_result(struct inspection *in, uint64_t id, const char *
     check_results_add(&in->probes, in->config->self, id, answer);
 }
 
-static void on_service_probed(const char *answer, const struct disk_report *, void *data)
+static void on_service_probed(const struct standby_answer *said, void *data)
 {
+    const char *answer = said->lack;
     struct slot *slot = data;
     struct inspection *in = slot->of->in;
     const struct resource *r = cluster_resource(inspection_get_cluster_state(in), slot->id);
-    const char *lack = r != NULL ? find_missing_type_or_setting(&slot->of->config, r, in->a) : NULL;
+    const char *lack =
+        r != NULL ? find_missing_type_or_setting(&said->standby->config, r, in->a) : NULL;
 
     slot->check = NULL;
     if (lack != NULL && answer != NULL &&
@@ -54,18 +55,19 @@ static void on_service_probed(const char *answer, const struct disk_report *, vo
 static void probe_resource(struct services_check *k, const struct resource *r, struct slot *slot)
 {
     const struct type *t = type_find(r->type);
-    bool is_managed = resource_is_active_on_node(r, k->config.self);
+    bool is_managed = resource_is_active_on_node(r, k->in->config->self);
 
     if (is_managed && !executor_has_monitor(k->in->config->executor)) {
         record_probe_result(k->in, r->id, "managed the node's monitor does not answer");
     } else if (t != NULL && t->driver != NULL) {
         k->in->holds++;
         *slot = (struct slot){.of = k, .id = r->id};
-        slot->check = standby_check_start(&k->config, r, STANDBY_PROBE, on_service_probed, slot);
+        slot->check =
+            standby_check_start(k->in->config->standby, r, STANDBY_PROBE, on_service_probed, slot);
     } else if (resource_promoted_by(r) != NULL && !is_managed &&
                executor_runs_promoted(
                    k->in->config->executor,
-                   clone_instance_on_node(resource_promoted_by(r), k->config.self))) {
+                   clone_instance_on_node(resource_promoted_by(r), k->in->config->self))) {
         /* An interrupted `cluster release` has left the instance promoted. */
         record_probe_result(k->in, r->id, "running ");
     } else if (t == type_find("process")) {
@@ -77,10 +79,12 @@ static void probe_resource(struct services_check *k, const struct resource *r, s
 }
 
 /* Each node probes one member of a group set: the member on that node, or else the first. */
-static bool group_is_probed_on_node(const struct group *g, uint32_t node)
+static bool resource_is_probed_on(const struct node *n, const struct resource *r)
 {
+    const struct group *g = r->group;
+
     for (unsigned i = 0; g->set != NULL && i < g->set->member_count; i++)
-        if (g->set->members[i]->owner == node)
+        if (g->set->members[i]->owner == n->id)
             return g->set->members[i] == g;
     return g->set == NULL || g->set->members[0] == g;
 }
@@ -99,22 +103,10 @@ static void report_if_pacemaker_runs(struct inspection *in)
 
 static void *services_check_start(struct inspection *in)
 {
-    const struct api_config *config = in->config;
-    const struct cluster *c = inspection_get_cluster_state(in);
     struct services_check *k = arena_alloc(in->a, sizeof *k);
-    size_t capacity = 1;
 
     k->in = in;
-    k->config = (struct standby_config){.loop = config->loop,
-                                        .file = config->file,
-                                        .replica = config->replica,
-                                        .self = config->self};
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        capacity += g->resource_count;
-    k->ids = arena_alloc(in->a, capacity * sizeof *k->ids);
-    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
-        for (unsigned i = 0; i < g->resource_count && group_is_probed_on_node(g, config->self); i++)
-            k->ids[k->count++] = g->resources[i]->id;
+    k->ids = inspection_list_resources(in, resource_is_probed_on, &k->count);
     report_if_pacemaker_runs(in);
     return k;
 }

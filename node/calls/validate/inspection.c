@@ -36,6 +36,26 @@ void inspection_add_fault(struct inspection *in, uint32_t about, const char *tex
     check_results_add(&in->faults, in->config->self, about, text)->kind = RESULT_FAULT;
 }
 
+uint64_t *inspection_list_resources(struct inspection *in,
+                                    bool (*covers)(const struct node *, const struct resource *),
+                                    unsigned *ret_count)
+{
+    const struct cluster *c = inspection_get_cluster_state(in);
+    const struct node *self = cluster_node(c, in->config->self);
+    size_t capacity = 1;
+
+    for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;)
+        capacity += g->resource_count;
+    uint64_t *ids = arena_alloc(in->a, capacity * sizeof *ids);
+
+    *ret_count = 0;
+    for (const struct group *g = NULL; self != NULL && (g = cluster_next_group(c, g)) != NULL;)
+        for (unsigned i = 0; i < g->resource_count; i++)
+            if (covers(self, g->resources[i]))
+                ids[(*ret_count)++] = g->resources[i]->id;
+    return ids;
+}
+
 bool inspection_runs_check(const struct inspection *in, const struct check *check)
 {
     for (unsigned i = 0; i < CHECKS_MAX; i++)

@@ -82,6 +82,10 @@ extern const struct check check_services;
 /* Add a fault of the node `about` to `faults`, unless it has one. */
 void inspection_add_fault(struct inspection *in, uint32_t about, const char *text);
 void inspection_unref(struct inspection *in);
+/* Get the ids of the resources that `covers` accepts for this node, in `in->a`. */
+uint64_t *inspection_list_resources(struct inspection *in,
+                                    bool (*covers)(const struct node *, const struct resource *),
+                                    unsigned *ret_count);
 bool inspection_runs_check(const struct inspection *in, const struct check *check);
 
 static inline const struct cluster *inspection_get_cluster_state(const struct inspection *in)

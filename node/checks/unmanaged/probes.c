@@ -1,29 +1,25 @@
-/* Schedules the probes. The cost does not grow with the cluster: each tick visits a bounded number
- * of resources, and starts a bounded number of probes. */
+#include "node/checks/unmanaged/probes.h"
+
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 #include <utlist.h>
 
 #include "base/clock.h"
+#include "base/format/scan.h"
 #include "base/log/log.h"
-#include "base/memory.h"
 #include "base/os/process.h"
 #include "groupmgr/state/management.h"
-#include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/resources/unmanaged.h"
-#include "net/housekeeping.h"
-#include "node/checks/standby_check.h"
-#include "node/checks/unmanaged/probes_private.h"
+#include "node/checks/standby_state.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/replica/replica.h"
 #include "node/services/executor/executor.h"
+#include "resources/driver/unmanaged_task.h"
 
 enum {
-    TICK_MS = 1000,
-    VISITS_PER_TICK = 2000,
-    FIRST_PROBES_PER_TICK = 4, /* Beside one probe that is a repetition. */
+    FIRST_PROBES_MAX = 4, /* This many begin each second, beside the one that the queue starts. */
     /* The routine interval is this long for each probed resource, so that their cost is constant.
      */
     ROUTINE_MS_EACH = 90000,
@@ -38,79 +34,73 @@ enum {
     FIRST_SEARCH_MS = 13000, /* The first search after the join has ended by then. */
 };
 
-const struct cluster *probes_cluster(const struct probes *p)
+/* Get this node if it may run tasks: it is a member, and has read the log. Otherwise NULL. */
+static const struct node *find_own_node(const struct standby *s)
 {
-    return replica_cluster(p->config.replica);
-}
+    const struct cluster *c = replica_cluster(s->config.replica);
+    const struct node *self = cluster_node(c, s->config.self);
 
-const struct node *probes_own_node(const struct probes *p)
-{
-    const struct node *self = cluster_node(probes_cluster(p), p->config.self);
-
-    if (p->closing || self == NULL || self->state == NODE_DOWN || self->leaving ||
-        self->incarnation != executor_incarnation(p->executor) ||
-        !replica_is_live(p->config.replica) ||
-        cluster_management(probes_cluster(p)) != MANAGEMENT_MANAGED)
+    if (s->closing || self == NULL || self->state == NODE_DOWN || self->leaving ||
+        self->incarnation != executor_incarnation(s->config.executor) ||
+        !replica_is_live(s->config.replica) || cluster_management(c) != MANAGEMENT_MANAGED)
         return NULL;
     return self;
 }
 
-bool probes_may_touch(const struct probes *p, const struct resource *r)
+bool probes_may_touch(const struct standby *s, const struct resource *r)
 {
-    const struct node *self = probes_own_node(p);
+    const struct node *self = find_own_node(s);
 
     return self != NULL && unmanaged_is_sought_on(r, self) &&
-           !executor_may_run(p->executor, r->id) &&
-           unmanaged_node_may_probe(probes_cluster(p), self);
+           !executor_may_run(s->config.executor, r->id) &&
+           unmanaged_node_may_probe(replica_cluster(s->config.replica), self);
 }
 
-bool probes_boot_is_recent(const struct probes *p)
+/* Ask PID 1, since a container shares the kernel's uptime with its host. */
+bool machine_has_just_booted(void)
 {
-    return p->follows_boot && uv_now(p->config.loop) < p->joined_ms + BOOT_MS;
+    struct process_stat init;
+
+    return process_stat(1, &init) &&
+           clock_boot_ms() < init.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK) + BOOT_AGE_MS;
+}
+
+void probes_note_join(struct standby *s)
+{
+    if (s->unmanaged.joined_ms != 0 || executor_incarnation(s->config.executor) == 0)
+        return;
+    s->unmanaged.joined_ms = uv_now(s->config.loop);
+    s->unmanaged.joined_in = executor_incarnation(s->config.executor);
+}
+
+bool probes_boot_is_recent(const struct standby *s)
+{
+    return s->unmanaged.follows_boot && uv_now(s->config.loop) < s->unmanaged.joined_ms + BOOT_MS;
+}
+
+static bool predates_join(const struct standby *s, const struct resource *r)
+{
+    return resource_definition(r)->id < s->unmanaged.joined_in;
 }
 
 /* ------------------------------------------------------------------- findings */
 
-struct watched *watched_find(const struct probes *p, uint64_t id)
+struct watched *watched_of(struct check_job *job)
 {
-    struct watched *w;
+    if (job == NULL)
+        return NULL;
+    struct watched *w = (void *)job->state;
 
-    HASH_FIND(hh, p->watched, &id, sizeof id, w);
+    w->job = job;
     return w;
-}
-
-struct watched *watched_find_or_add(struct probes *p, uint64_t id)
-{
-    struct watched *w = watched_find(p, id);
-
-    if (w == NULL) {
-        w = xmalloc(sizeof *w);
-        *w = (struct watched){.id = id, .probes = p};
-        HASH_ADD(hh, p->watched, id, sizeof w->id, w);
-    }
-    w->pass = p->pass;
-    return w;
-}
-
-void watched_set_activity(struct watched *w, unsigned activity)
-{
-    struct probes *p = w->probes;
-
-    if (w->activity != WATCHED_IDLE) {
-        LL_DELETE2(p->active, w, next_active);
-        (*(w->activity == WATCHED_PROBING ? &p->probing : &p->stopping))--;
-    }
-    w->activity = activity;
-    w->task = NULL;
-    if (activity != WATCHED_IDLE) {
-        LL_PREPEND2(p->active, w, next_active);
-        (*(activity == WATCHED_PROBING ? &p->probing : &p->stopping))++;
-    }
 }
 
 void watched_set_found(struct watched *w, bool is_found)
 {
-    w->probes->changed |= is_found != w->is_found || (is_found && w->found_in != w->began_in);
+    if (is_found && !w->is_found)
+        DL_APPEND(w->job->standby->unmanaged.found, w);
+    if (!is_found && w->is_found)
+        DL_DELETE(w->job->standby->unmanaged.found, w);
     w->found_in = w->began_in;
     w->is_found = is_found;
     if (is_found)
@@ -121,310 +111,219 @@ void watched_set_found(struct watched *w, bool is_found)
     w->stop_note = NULL;
 }
 
-static bool predates_join(const struct probes *p, const struct resource *r)
+/* Store a look for an instance. `is_first`: this node has made no other since it joined. */
+static void record_look(struct watched *w, const struct resource *r, bool is_found, bool is_first)
 {
-    return resource_definition(r)->id < p->joined_in;
-}
-
-/* Store a new instance. `is_first`: this node has not looked for one since it joined. */
-static void record_instance(struct watched *w, const struct resource *r, bool is_first)
-{
-    const struct probes *p = w->probes;
+    const struct standby *s = w->job->standby;
 
     if (!w->is_found)
         w->came_with_node =
-            predates_join(p, r) && !w->was_stopped && (is_first || probes_boot_is_recent(p));
-    watched_set_found(w, true);
+            predates_join(s, r) && !w->was_stopped && (is_first || probes_boot_is_recent(s));
+    watched_set_found(w, is_found);
 }
 
 void watched_add_finding(const struct watched *w, struct check_results *list)
 {
-    if (!w->is_found)
+    if (w == NULL || !w->is_found)
         return;
-    char *text = unmanaged_format_finding(w->found_in, w->probes->config.self, w->stop_note);
+    uint32_t self = check_job_config(w->job)->self;
+    char *text = unmanaged_format_finding(w->found_in, self, w->stop_note);
 
-    check_results_add(list, w->probes->config.self, w->id, text);
+    check_results_add(list, self, w->job->resource, text);
     free(text);
 }
 
-/* The search publishes its own findings, unless there is a note to add. */
-void probes_publish(struct probes *p)
+/* A finding of the search is published as it is, unless there is a note to add. */
+void probes_publish(struct standby *s)
 {
-    struct check_results own = {0};
+    [[gnu::cleanup(check_results_release)]] struct check_results all = {};
 
-    if (!p->changed || p->closing)
-        return;
-    for (const struct watched *w = p->watched; w != NULL; w = w->hh.next)
+    for (const struct watched *w = s->unmanaged.found; w != NULL; w = w->next)
         if (w->has_answered || w->stop_note != NULL)
-            watched_add_finding(w, &own);
-    check_results_sort(&own);
-    standby_set_probed_services(p->standby, &own);
-    check_results_release(&own);
-    p->changed = false;
+            watched_add_finding(w, &all);
+    RESULTS_EACH (found, check_record_own(s->config.record, CHECK_SEARCH, 0)) {
+        const struct watched *w = watched_of(queue_find(s, CHECK_PROBE, found->resource));
+
+        if (w == NULL || w->stop_note == NULL)
+            check_results_append(&all, found);
+    }
+    check_record_put(s->config.record, CHECK_UNMANAGED, 0, &all, false);
 }
 
-static void note_outcome(const struct probes *p, uint64_t id, enum result_kind kind,
-                         const char *text)
+void probes_tick(struct standby *s)
 {
-    check_record_note(p->config.record, CHECK_PROBE, id, kind, text);
+    for (const struct watched *w = s->unmanaged.found; w != NULL; w = w->next)
+        if (check_job_resource(w->job) != NULL)
+            stops_begin_in_group(s, check_job_resource(w->job)->group);
+    probes_publish(s);
+    probes_advance_requests(s);
 }
 
 /* --------------------------------------------------------------------- probes */
 
-static void record_answer(struct watched *w, const struct resource *r, enum probe_result result,
-                          const char *clause)
+unsigned probes_count_running(const struct standby *s)
 {
-    bool is_found = result == PROBE_FOUND;
+    return s->queue.running[COST_PROBE] - s->unmanaged.stopping;
+}
+
+const char *probe_answer_after(const struct standby_answer *answer, const char *word)
+{
+    const char *at = answer->is_killed ? NULL : answer->lack;
+
+    return at != NULL && scan_text(&at, word) && scan_text(&at, " ") ? at : NULL;
+}
+
+static void note_outcome(const struct check_job *job, enum result_kind kind, const char *text)
+{
+    check_record_note(check_job_config(job)->record, CHECK_PROBE, job->resource, kind, text);
+}
+
+static void record_answer(struct watched *w, const struct resource *r,
+                          const struct standby_answer *answer)
+{
+    bool is_found = probe_answer_after(answer, UNMANAGED_FOUND) != NULL;
+    const char *doubt = probe_answer_after(answer, UNMANAGED_UNKNOWN);
 
     if (is_found != w->is_found)
         log_info("probes", "%s %s on this node outside the cluster's control", r->name,
                  is_found ? "runs" : "no longer runs");
-    if (is_found)
-        record_instance(w, r, !w->has_answered);
-    else
-        watched_set_found(w, false);
+    record_look(w, r, is_found, !w->has_answered);
     w->has_answered = true;
-    if (is_found || result == PROBE_ABSENT)
-        note_outcome(w->probes, w->id, is_found ? RESULT_FAULT : RESULT_PASSED,
-                     is_found ? UNMANAGED_TEXT_FOUND : UNMANAGED_TEXT_ABSENT);
+    if (is_found)
+        note_outcome(w->job, RESULT_FAULT, UNMANAGED_TEXT_FOUND);
+    else if (probe_answer_after(answer, UNMANAGED_ABSENT) != NULL)
+        note_outcome(w->job, RESULT_PASSED, UNMANAGED_TEXT_ABSENT);
     else
-        note_outcome(w->probes, w->id, RESULT_NOT_POSSIBLE, clause);
+        note_outcome(w->job, RESULT_NOT_POSSIBLE, doubt != NULL ? doubt : UNMANAGED_TEXT_FAILED);
 }
 
-static void on_probed(enum probe_result result, const char *clause, void *data)
+static void on_probed(const struct standby_answer *answer, void *data)
 {
-    struct watched *w = data;
-    struct probes *p = w->probes;
-    const struct resource *r = p->closing ? NULL : cluster_resource(probes_cluster(p), w->id);
+    struct watched *w = watched_of(data);
+    const struct resource *r = check_job_resource(w->job);
 
-    watched_set_activity(w, WATCHED_IDLE);
-    if (result == PROBE_KILLED || r == NULL)
-        w->began_ms = w->serial = 0;
-    else
-        record_answer(w, r, result, clause);
-    probes_publish(p);
-    requests_advance(p);
+    if (answer->is_killed || r == NULL) {
+        w->is_current = false;
+        w->serial = 0;
+    } else {
+        record_answer(w, r, answer);
+    }
+    check_job_finish(w->job);
+    probes_publish(answer->standby);
+    probes_advance_requests(answer->standby);
 }
 
-void watched_start_probe(struct watched *w, const struct resource *r)
+void probe_run(struct check_job *job, const struct resource *r)
 {
-    struct probes *p = w->probes;
+    struct watched *w = watched_of(job);
 
-    w->began_ms = uv_now(p->config.loop);
+    w->is_current = !w->is_stopping;
+    if (w->is_stopping) {
+        stop_run(w);
+        return;
+    }
     w->began_in = r->operation;
     w->settings = resource_definition(r)->changed_index;
-    w->serial = ++p->started;
-    watched_set_activity(w, WATCHED_PROBING);
-    w->task = probe_task_start(&p->config, r, TASK_PROBE, on_probed, w);
+    w->serial = ++job->standby->unmanaged.started;
+    check_job_start_program(job, r, STANDBY_FIND, on_probed);
 }
+
+bool probe_is_obsolete(struct check_job *job)
+{
+    return !probes_may_touch(job->standby, check_job_resource(job)) ||
+           (watched_of(job)->is_stopping && !stop_is_allowed(watched_of(job)));
+}
+
+/* ------------------------------------------------------------------ schedule */
 
 static uint64_t next_probe_ms(const struct watched *w, const struct resource *r)
 {
-    const struct probes *p = w->probes;
-    uint64_t routine_ms = MIN((uint64_t)MAX(p->probed, 1) * ROUTINE_MS_EACH, ROUTINE_MS_MAX);
+    const struct standby *s = w->job->standby;
+    uint64_t routine_ms = MIN((uint64_t)s->unmanaged.probed * ROUTINE_MS_EACH, ROUTINE_MS_MAX);
     uint64_t pause_ms = r->unmanaged_action == UNMANAGED_STOP ? STRICT_MS : routine_ms;
-    uint64_t age_ms = w->began_ms - p->joined_ms;
+    uint64_t age_ms = w->job->began_ms - s->unmanaged.joined_ms;
 
-    if (w->began_ms == 0 || w->settings != resource_definition(r)->changed_index ||
+    if (!w->is_current || w->settings != resource_definition(r)->changed_index ||
         (w->is_found && w->found_in != r->operation))
         return 0;
     if (w->is_found)
-        return w->began_ms + FOUND_MS;
+        return w->job->began_ms + FOUND_MS;
     /* The last of these probes comes just before the boot's time is over. */
-    if (p->follows_boot && predates_join(p, r) && age_ms < BOOT_MS - 2 * SETTLING_MS)
+    if (s->unmanaged.follows_boot && predates_join(s, r) && age_ms < BOOT_MS - 2 * SETTLING_MS)
         pause_ms = MIN(MIN(pause_ms, MAX(age_ms, SETTLING_MS)), BOOT_MS - SETTLING_MS - age_ms);
-    return w->began_ms + pause_ms;
+    return w->job->began_ms + pause_ms;
 }
 
-/* The probes that one tick has chosen. */
-struct choice {
-    unsigned first_probes;
-    struct watched *repetition; /* The one that has been due for the longest time. */
-    uint64_t due_ms;
-};
-
-static void visit_probed_resource(struct probes *p, const struct resource *r, struct choice *choice)
+static void follow_search(struct watched *w, const struct resource *r)
 {
-    struct watched *w = watched_find_or_add(p, r->id);
-    uint64_t due_ms = next_probe_ms(w, r);
-
-    p->probed_in_pass++;
-    if (w->activity != WATCHED_IDLE || due_ms > uv_now(p->config.loop))
-        return;
-    if (due_ms == 0 && choice->first_probes < FIRST_PROBES_PER_TICK &&
-        p->probing < FIRST_PROBES_PER_TICK) {
-        choice->first_probes++;
-        watched_start_probe(w, r);
-    } else if (choice->repetition == NULL || due_ms < choice->due_ms) {
-        choice->repetition = w;
-        choice->due_ms = due_ms;
-    }
-}
-
-static void visit_searched_resource(struct probes *p, const struct resource *r)
-{
+    const struct standby *s = w->job->standby;
     const struct check_result *finding = check_results_find(
-        check_record_own(p->config.record, CHECK_SEARCH, 0), p->config.self, r->id);
-    struct watched *w = finding != NULL ? watched_find_or_add(p, r->id) : watched_find(p, r->id);
+        check_record_own(s->config.record, CHECK_SEARCH, 0), s->config.self, r->id);
 
-    if (w == NULL || w->activity != WATCHED_IDLE)
-        return;
-    w->pass = w->was_stopped ? p->pass : w->pass;
     if (finding != NULL && !unmanaged_finding_is_outdated(finding, r))
         w->began_in = r->operation;
-    if (finding != NULL)
-        record_instance(w, r, uv_now(p->config.loop) < p->joined_ms + FIRST_SEARCH_MS);
-    else
-        watched_set_found(w, false);
+    record_look(w, r, finding != NULL,
+                uv_now(s->config.loop) < s->unmanaged.joined_ms + FIRST_SEARCH_MS);
 }
 
-/* Say why this node does not look for the service of `r`, of which it is a possible owner. */
-static void note_missing_probe(const struct probes *p, const struct resource *r,
-                               const struct node *self)
+static void follow_untouchable_resource(struct watched *w, const struct resource *r,
+                                        const struct node *self)
 {
-    if (!group_is_allowed_on(r->group, self) || r->group->owner == self->id ||
-        r->group->set != NULL || check_record_own(p->config.record, CHECK_PROBE, r->id)->count > 0)
+    const struct check_job *job = w->job;
+
+    watched_set_found(w, false);
+    /* The cluster's start has taken over whatever ran here. The next probe follows its stop. */
+    if (resource_is_active_on_node(r, self->id) && unmanaged_is_probed(r)) {
+        w->has_answered = true;
+        w->is_current = false;
+    }
+    if (r->group->owner == self->id || r->group->set != NULL ||
+        check_record_own(check_job_config(job)->record, CHECK_PROBE, r->id)->count > 0 ||
+        !group_is_allowed_on(r->group, self))
         return;
     if (!unmanaged_is_sought_on(r, self))
-        note_outcome(p, r->id, RESULT_NOT_NEEDED, "only the cluster can start such a resource");
-    else if (unmanaged_is_probed(r) && !unmanaged_node_may_probe(probes_cluster(p), self))
-        note_outcome(p, r->id, RESULT_NOT_POSSIBLE, "this node may share its machine with another");
+        note_outcome(job, RESULT_NOT_NEEDED, "only the cluster can start such a resource");
+    else if (unmanaged_is_probed(r) && !unmanaged_node_may_probe(check_job_cluster(job), self))
+        note_outcome(job, RESULT_NOT_POSSIBLE, "this node may share its machine with another");
 }
 
-/* The cluster's start has taken over whatever ran here. The next probe comes when it has stopped.
- */
-static void record_own_instance(struct watched *w)
+static void set_counted(struct watched *w, bool is_counted)
 {
-    watched_set_found(w, false);
-    w->has_answered = true;
-    w->began_ms = 0;
+    w->job->standby->unmanaged.probed += (unsigned)(is_counted - w->is_counted);
+    w->is_counted = is_counted;
 }
 
-static void visit_group(struct probes *p, const struct group *g, const struct node *self,
-                        struct choice *choice)
+/* A job stays while its resource may not run here, so that its next probe is not its first. */
+bool probe_covers(const struct node *self, const struct resource *r)
 {
-    for (unsigned i = 0; i < g->resource_count; i++) {
-        const struct resource *r = g->resources[i];
-
-        if (resource_is_active_on_node(r, self->id) && unmanaged_is_probed(r))
-            record_own_instance(watched_find_or_add(p, r->id));
-        if (!probes_may_touch(p, r))
-            note_missing_probe(p, r, self);
-        else if (unmanaged_is_probed(r))
-            visit_probed_resource(p, r, choice);
-        else
-            visit_searched_resource(p, r);
-    }
-    stops_begin_in_group(p, g);
+    return !self->witness &&
+           (r->group->set == NULL || r->group->owner == self->id || unmanaged_is_probed(r));
 }
 
-static void forget_unvisited_resources(struct probes *p)
+enum check_need probe_need(struct check_job *job, const struct resource *r)
 {
-    struct watched *w, *next;
+    struct watched *w = watched_of(job);
+    const struct node *self = find_own_node(job->standby);
 
-    HASH_ITER(hh, p->watched, w, next)
-    {
-        if (w->pass == p->pass || w->activity != WATCHED_IDLE || w->requests > 0)
-            continue;
-        watched_set_found(w, false);
-        /* A probed resource stays, so that its next probe does not count as the first. */
-        if (!p->closing && w->has_answered && cluster_resource(probes_cluster(p), w->id) != NULL)
-            continue;
-        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not follow uthash's links. */
-        HASH_DEL(p->watched, w);
-        free(w);
-    }
-    p->pass++;
+    if (self == NULL || job->is_running)
+        return NEED_WAIT;
+    bool may_touch = probes_may_touch(job->standby, r);
+
+    set_counted(w, may_touch && unmanaged_is_probed(r));
+    if (!may_touch)
+        follow_untouchable_resource(w, r, self);
+    else if (!unmanaged_is_probed(r))
+        follow_search(w, r);
+    if (!w->is_counted)
+        return NEED_WAIT;
+    job->due_ms = next_probe_ms(w, r);
+    if (job->due_ms == 0 && probes_count_running(job->standby) < FIRST_PROBES_MAX)
+        check_job_run_now(job);
+    return NEED_RUN;
 }
 
-static void visit_groups(struct probes *p, const struct node *self)
+void probe_release(struct check_job *job)
 {
-    const struct cluster *c = probes_cluster(p);
-    const struct group *g = cluster_group(c, p->next_group);
-    struct choice choice = {0};
-
-    g = g != NULL ? g : cluster_next_group(c, NULL);
-    for (unsigned visits = 0; g != NULL && visits < VISITS_PER_TICK; g = cluster_next_group(c, g)) {
-        visit_group(p, g, self, &choice);
-        visits += 1 + g->resource_count;
-    }
-    p->next_group = g != NULL ? g->id : 0;
-    if (choice.repetition != NULL && choice.repetition->activity == WATCHED_IDLE &&
-        p->probing < PROBES_RUNNING_MAX)
-        watched_start_probe(choice.repetition, cluster_resource(c, choice.repetition->id));
-    if (g != NULL)
-        return;
-    forget_unvisited_resources(p);
-    p->probed = p->probed_in_pass;
-    p->probed_in_pass = 0;
-}
-
-static void on_tick(uv_timer_t *timer)
-{
-    struct probes *p = timer->data;
-    const struct node *self = probes_own_node(p);
-
-    housekeeping_schedule(timer, on_tick, TICK_MS);
-    probes_on_state_change(p); /* The node may have lost its lease. */
-    if (self != NULL)
-        visit_groups(p, self);
-    probes_publish(p);
-    requests_advance(p);
-}
-
-void probes_on_state_change(struct probes *p)
-{
-    if (p == NULL || p->closing)
-        return;
-    if (p->joined_ms == 0 && executor_incarnation(p->executor) != 0) {
-        p->joined_ms = uv_now(p->config.loop);
-        p->joined_in = executor_incarnation(p->executor);
-    }
-    for (const struct watched *w = p->active; w != NULL; w = w->next_active)
-        if (w->task != NULL && (!probes_may_touch(p, cluster_resource(probes_cluster(p), w->id)) ||
-                                (w->activity == WATCHED_STOPPING && !stop_is_allowed(w))))
-            probe_task_kill(w->task);
-}
-
-/* -------------------------------------------------------- opening and closing */
-
-/* Ask PID 1, since a container shares the kernel's uptime with its host. */
-static bool machine_has_just_booted(void)
-{
-    struct process_stat init;
-
-    return process_stat(1, &init) &&
-           clock_boot_ms() < init.start_ticks * 1000 / (uint64_t)sysconf(_SC_CLK_TCK) + BOOT_AGE_MS;
-}
-
-struct probes *probes_open(const struct standby_config *config, struct standby *standby,
-                           const struct executor *executor)
-{
-    struct probes *p = xmalloc(sizeof *p);
-
-    *p = (struct probes){.config = *config,
-                         .standby = standby,
-                         .executor = executor,
-                         .follows_boot = machine_has_just_booted()};
-    uv_timer_init(config->loop, &p->timer);
-    p->timer.data = p;
-    housekeeping_schedule(&p->timer, on_tick, TICK_MS);
-    return p;
-}
-
-void probes_close(struct probes *p)
-{
-    p->closing = true;
-    uv_close((uv_handle_t *)&p->timer, NULL);
-    for (const struct watched *w = p->active; w != NULL; w = w->next_active)
-        if (w->task != NULL)
-            probe_task_kill(w->task);
-    requests_advance(p);
-}
-
-void probes_free(struct probes *p)
-{
-    p->pass++;
-    forget_unvisited_resources(p);
-    free(p);
+    set_counted(watched_of(job), false);
+    watched_set_found(watched_of(job), false);
 }

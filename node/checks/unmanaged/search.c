@@ -4,7 +4,6 @@
 
 #include "base/memory.h"
 #include "net/msgpack.h"
-#include "node/checks/unmanaged/probes.h"
 #include "node/checks/unmanaged/unmanaged.h"
 #include "node/peers/inquiry.h"
 
@@ -52,8 +51,8 @@ static void search_own_node(struct search *k)
     k->has_asked_self = true;
     inquiry_ref(&k->inquiry);
     (void)msgpack_read(k->params.data, k->params.len, &a, &params);
-    if (!probes_find_unmanaged(k->order.probes, value_get(params, "resources"),
-                               on_local_search_done, k))
+    if (!standby_find_unmanaged(k->order.standby, value_get(params, "resources"),
+                                on_local_search_done, k))
         inquiry_unref(&k->inquiry);
 }
 

@@ -8,15 +8,13 @@
 #define HOLDFAST_NODE_CHECKS_UNMANAGED_SEARCH_H
 
 #include "groupmgr/groupmgr.h"
-#include "node/checks/standby.h"
-
-struct probes;
+#include "node/checks/unmanaged/probes.h"
 
 constexpr unsigned SEARCH_PATIENCE_MS = 3000;
 
 struct search_order {
     struct peers *peers;
-    struct probes *probes; /* Needed only if `nodes` has `self`. */
+    struct standby *standby; /* Needed only if `nodes` has `self`. */
     uint32_t self;
     const struct check_results *periodic;
     const struct resource *const *resources;
@@ -24,7 +22,7 @@ struct search_order {
     unsigned resource_count, node_count, limit_ms;
 };
 
-/* `peers` and `probes` are borrowed until `done`, which is called once, later, also in a shutdown.
+/* `peers` and `standby` are borrowed until `done`, which is called once, later, also in a shutdown.
  */
 void search_on_nodes(const struct search_order *order, standby_found_unmanaged done, void *data);
 

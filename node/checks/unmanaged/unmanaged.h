@@ -12,6 +12,7 @@
 /* The texts of CHECK_PROBE. */
 #define UNMANAGED_TEXT_ABSENT "the service does not run here"
 #define UNMANAGED_TEXT_FOUND "the service runs here outside the cluster's control"
+#define UNMANAGED_TEXT_FAILED "its driver failed or timed out"
 
 /* Return whether the cluster runs, starts or stops `r` on its owner. */
 bool resource_is_active(const struct resource *r);

@@ -203,62 +203,9 @@ static const char *format_group_names_with_verb(struct arena *a, const struct fa
                         f->count == 1 ? one : many);
 }
 
-static const char *describe_groups_without_target(struct arena *a, const struct forecast *f)
-{
-    if (f->in_maintenance)
-        return format_group_names_with_verb(a, &f->fates[FATE_STRANDED],
-                                            "does not fail over while recovery is suspended",
-                                            "do not fail over while recovery is suspended");
-    return format_group_names_with_verb(a, &f->fates[FATE_STRANDED], "has nowhere to go",
-                                        "have nowhere to go");
-}
-
-static const char *describe_groups_that_cannot_start(struct arena *a, const struct forecast *f)
-{
-    return format_group_names_with_verb(a, &f->fates[FATE_FAILS], "cannot start again",
-                                        "cannot start again");
-}
-
-static const char *describe_preempted_groups(struct arena *a, const struct forecast *f)
-{
-    return format_group_names_with_verb(a, &f->fates[FATE_PREEMPTED],
-                                        "is stopped for a higher priority",
-                                        "are stopped for a higher priority");
-}
-
-static const char *describe_overcommitting_groups(struct arena *a, const struct forecast *f)
-{
-    return format_group_names_with_verb(a, &f->fates[FATE_OVERCOMMITS],
-                                        "fits nowhere, and overcommits a node's memory",
-                                        "do not all fit, and overcommit the memory of other nodes");
-}
-
-static const char *describe_priority_zero_groups(struct arena *a, const struct forecast *f)
-{
-    return format_group_names_with_verb(a, &f->fates[FATE_UNSTARTED], "stays offline (Priority 0)",
-                                        "stay offline (Priority 0)");
-}
-
-static const char *describe_groups_desired_offline(struct arena *a, const struct forecast *f)
-{
-    return format_group_names_with_verb(a, &f->fates[FATE_UNWANTED],
-                                        "is not started again (desired Offline)",
-                                        "are not started again (desired Offline)");
-}
-
 static const char *get_delay_property_name(const struct fated_group *g)
 {
     return g->wait == CAUSE_ENDING ? "TerminateBudget" : "ResiliencyPeriod";
-}
-
-static const char *describe_delayed_failovers(struct arena *a, const struct fated *f)
-{
-    const struct fated_group *g = &f->first[0];
-
-    if (f->count > 1)
-        return format_group_names_with_verb(a, f, "", "wait first");
-    return arena_printf(a, "%s waits %s first (%s)", g->name, text_duration(a, g->wait_ms),
-                        get_delay_property_name(g));
 }
 
 static const char *describe_failover_targets(struct arena *a, const struct fated *f)
@@ -271,6 +218,39 @@ static const char *describe_failover_targets(struct arena *a, const struct fated
         text = arena_printf(a, "%s%s%s → %s", text, i > 0 ? ", " : "", f->first[i].name,
                             f->first[i].to);
     return text;
+}
+
+/* Describe the groups, at least one, that `f` predicts to meet `fate`. */
+static const char *describe_fate(struct arena *a, const struct forecast *f, enum fate fate)
+{
+    static const char *const verbs[FATE_COUNT][2] = {
+        [FATE_STRANDED] = {"has nowhere to go", "have nowhere to go"},
+        [FATE_FAILS] = {"cannot start again", "cannot start again"},
+        [FATE_UNWANTED] = {"is not started again (desired Offline)",
+                           "are not started again (desired Offline)"},
+        [FATE_UNSTARTED] = {"stays offline (Priority 0)", "stay offline (Priority 0)"},
+        [FATE_PREEMPTED] = {"is stopped for a higher priority",
+                            "are stopped for a higher priority"},
+        [FATE_WAITS] = {"waits first", "wait first"},
+        [FATE_RETRIED] = {"(Failed) is tried elsewhere", "(Failed) are tried elsewhere"},
+        [FATE_INTERRUPTED] = {"restarts with a group that it depends on",
+                              "restart with groups that they depend on"},
+        [FATE_OVERCOMMITS] = {"fits nowhere, and overcommits a node's memory",
+                              "do not all fit, and overcommit the memory of other nodes"},
+    };
+    const struct fated *groups = &f->fates[fate];
+
+    if (fate == FATE_MOVES)
+        return describe_failover_targets(a, groups);
+    if (fate == FATE_WAITS && groups->count == 1)
+        return arena_printf(a, "%s waits %s first (%s)", groups->first->name,
+                            text_duration(a, groups->first->wait_ms),
+                            get_delay_property_name(groups->first));
+    if (fate == FATE_STRANDED && f->in_maintenance)
+        return format_group_names_with_verb(a, groups,
+                                            "does not fail over while recovery is suspended",
+                                            "do not fail over while recovery is suspended");
+    return format_group_names_with_verb(a, groups, verbs[fate][0], verbs[fate][1]);
 }
 
 static const char *describe_wait_for_manual_fencing(struct arena *a, const struct forecast *f)
@@ -291,7 +271,9 @@ static const char *describe_fencing_before_failover(const struct forecast *f)
 /* Describe the effects of a node's failure, worst first, to follow "If it fails now:". */
 static const char *describe_node_failure_forecast(struct arena *a, const struct forecast *f)
 {
-    const struct fated *fates = f->fates;
+    static const enum fate order[FATE_COUNT] = {
+        FATE_FAILS,       FATE_STRANDED, FATE_MOVES,     FATE_OVERCOMMITS, FATE_PREEMPTED,
+        FATE_INTERRUPTED, FATE_WAITS,    FATE_UNSTARTED, FATE_UNWANTED,    FATE_RETRIED};
     const char *clauses[FATE_COUNT + 1], *text = describe_fencing_before_failover(f);
     unsigned count = 0;
 
@@ -301,29 +283,9 @@ static const char *describe_node_failure_forecast(struct arena *a, const struct 
                             text);
     if (f->held.count > 0)
         clauses[count++] = describe_wait_for_manual_fencing(a, f);
-    if (fates[FATE_FAILS].count > 0)
-        clauses[count++] = describe_groups_that_cannot_start(a, f);
-    if (fates[FATE_STRANDED].count > 0)
-        clauses[count++] = describe_groups_without_target(a, f);
-    if (fates[FATE_MOVES].count > 0)
-        clauses[count++] = describe_failover_targets(a, &fates[FATE_MOVES]);
-    if (fates[FATE_OVERCOMMITS].count > 0)
-        clauses[count++] = describe_overcommitting_groups(a, f);
-    if (fates[FATE_PREEMPTED].count > 0)
-        clauses[count++] = describe_preempted_groups(a, f);
-    if (fates[FATE_INTERRUPTED].count > 0)
-        clauses[count++] = format_group_names_with_verb(a, &fates[FATE_INTERRUPTED],
-                                                        "restarts with a group that it depends on",
-                                                        "restart with groups that they depend on");
-    if (fates[FATE_WAITS].count > 0)
-        clauses[count++] = describe_delayed_failovers(a, &fates[FATE_WAITS]);
-    if (fates[FATE_UNSTARTED].count > 0)
-        clauses[count++] = describe_priority_zero_groups(a, f);
-    if (fates[FATE_UNWANTED].count > 0)
-        clauses[count++] = describe_groups_desired_offline(a, f);
-    if (fates[FATE_RETRIED].count > 0)
-        clauses[count++] = format_group_names_with_verb(
-            a, &fates[FATE_RETRIED], "(Failed) is tried elsewhere", "(Failed) are tried elsewhere");
+    for (unsigned i = 0; i < FATE_COUNT; i++)
+        if (f->fates[order[i]].count > 0)
+            clauses[count++] = describe_fate(a, f, order[i]);
     for (unsigned i = 0; i < count; i++)
         text = arena_printf(a, "%s%s%s", text, i > 0 ? "; " : "", clauses[i]);
     return count > 0 ? text : "no group is affected";
@@ -429,10 +391,10 @@ static const char *describe_worst_consequence(struct arena *a, enum danger worst
     case DANGER_UNGUARDED:
         return "an unguarded disk fails over, which can destroy data";
     case DANGER_FAILS:
-        return is_only ? describe_groups_that_cannot_start(a, f) : "some groups cannot start again";
+        return is_only ? describe_fate(a, f, FATE_FAILS) : "some groups cannot start again";
     case DANGER_STRANDS:
         if (is_only)
-            return describe_groups_without_target(a, f);
+            return describe_fate(a, f, FATE_STRANDED);
         return f->in_maintenance ? "its groups do not fail over while recovery is suspended"
                                  : "some groups have nowhere to go";
     case DANGER_BY_HAND:
@@ -443,16 +405,16 @@ static const char *describe_worst_consequence(struct arena *a, enum danger worst
     case DANGER_UNSTARTED:
         if (!is_only)
             return "some groups are not started again";
-        return f->fates[FATE_UNSTARTED].count > 0 ? describe_priority_zero_groups(a, f)
-                                                  : describe_groups_desired_offline(a, f);
+        return describe_fate(a, f,
+                             f->fates[FATE_UNSTARTED].count > 0 ? FATE_UNSTARTED : FATE_UNWANTED);
     case DANGER_OVERCOMMITS:
-        return is_only ? describe_overcommitting_groups(a, f)
+        return is_only ? describe_fate(a, f, FATE_OVERCOMMITS)
                        : "some guests fit nowhere, and overcommit a node's memory";
     case DANGER_PREEMPTS:
-        return is_only ? describe_preempted_groups(a, f)
+        return is_only ? describe_fate(a, f, FATE_PREEMPTED)
                        : "some groups are stopped for a higher priority";
     case DANGER_LATE:
-        return is_only ? describe_delayed_failovers(a, &f->fates[FATE_WAITS])
+        return is_only ? describe_fate(a, f, FATE_WAITS)
                        : "some groups fail over only after a long wait";
     default:
         return "everything stops";

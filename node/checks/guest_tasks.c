@@ -1,4 +1,4 @@
-#include "node/calls/guests/tasks.h"
+#include "node/checks/guest_tasks.h"
 
 #include <stdlib.h>
 #include <utlist.h>

@@ -5,8 +5,8 @@
  * Invariant: the tasks of one resource run one at a time. Each reads the state when its turn comes.
  * After a hand-back, a sync waits some seconds for the release, since it would take the guest over
  * again. Checks change nothing, and wait for no task. Loop thread. */
-#ifndef HOLDFAST_NODE_CALLS_GUESTS_TASKS_H
-#define HOLDFAST_NODE_CALLS_GUESTS_TASKS_H
+#ifndef HOLDFAST_NODE_CHECKS_GUEST_TASKS_H
+#define HOLDFAST_NODE_CHECKS_GUEST_TASKS_H
 
 #include "node/checks/standby.h"
 
