@@ -7,8 +7,6 @@
 #include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/checks/check_process.h"
-#include "node/checks/files/comparer.h"
-#include "node/checks/files/describer.h"
 #include "node/checks/guest_sync.h"
 #include "node/checks/node_checks.h"
 #include "node/checks/standby_state.h"
@@ -36,8 +34,8 @@ void standby_flush(struct standby *s)
 {
     if (s == NULL)
         return;
-    describer_flush(s->describer);
-    comparer_flush(s->comparer);
+    survey_queue_run(s->describing);
+    comparer_flush(s);
 }
 
 void standby_set_inspector(struct standby *s, void (*inspect)(struct check_job *job, void *data),
@@ -149,8 +147,8 @@ struct standby *standby_open(const struct standby_config *config)
     s->config = *config;
     s->root_directory = identify_root_directory();
     s->unmanaged.follows_boot = machine_has_just_booted();
-    s->describer = describer_new(s);
-    s->comparer = comparer_new(s);
+    s->describing = survey_queue_new(&s->config, &description_plan);
+    s->comparing = survey_queue_new(&s->config, &comparison_plan);
     uv_timer_init(config->loop, &s->timer);
     s->timer.data = s;
     housekeeping_schedule(&s->timer, on_tick, TICK_MS);
@@ -162,16 +160,17 @@ void standby_close(struct standby *s)
     s->closing = true;
     uv_close((uv_handle_t *)&s->timer, NULL);
     check_process_kill_all(s);
-    describer_close(s->describer);
-    comparer_close(s->comparer);
+    survey_queue_close(s->describing);
+    survey_queue_close(s->comparing);
+    describer_end_calls(s);
     probes_advance_requests(s);
 }
 
 void standby_free(struct standby *s)
 {
     queue_free(s);
-    describer_free(s->describer);
-    comparer_free(s->comparer);
+    survey_queue_free(s->describing);
+    survey_queue_free(s->comparing);
     check_results_release(&s->unmanaged.in_pass);
     free(s);
 }

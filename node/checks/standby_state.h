@@ -3,6 +3,7 @@
 #define HOLDFAST_NODE_CHECKS_STANDBY_STATE_H
 
 #include "groupmgr/groupmgr.h"
+#include "node/checks/files/comparer.h"
 #include "node/checks/queue.h"
 #include "node/checks/standby_check.h"
 #include "node/checks/unmanaged/probes.h"
@@ -13,8 +14,9 @@ struct standby {
     bool closing;
     struct check_queue queue;
     uint64_t root_directory; /* The result of identify_root_directory(). */
-    struct describer *describer;
-    struct comparer *comparer;
+    struct survey_queue *describing, *comparing;
+    struct specification_call *specification_calls;
+    struct comparer comparer;
     void (*inspect)(struct check_job *job, void *data);
     void *inspector;
 

@@ -9,7 +9,6 @@
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/resources/sets.h"
 #include "net/rpc/rpc.h"
-#include "node/checks/files/describer.h"
 #include "node/checks/files/survey_terms.h"
 #include "node/checks/standby_state.h"
 #include "node/peers/peers.h"
@@ -22,28 +21,8 @@ enum {
     ASK_AGAIN_MS = 5000,
     ASK_ROUTINE_MS = 300000, /* An owner announces only a limited number of its resources. */
     DEFECTS_ARE_NEW_MS = 600000,
-    FETCHES_MAX = 4,
     UNSTORED_BYTES_MAX = 4 << 20,
     WHY_BYTES_MAX = 300,
-};
-
-/* One call of peer.specification. Its jobs are running, and so are not freed. */
-struct fetch {
-    struct comparer *comparer;
-    uint32_t node; /* 0: this entry is free. */
-    unsigned count;
-    struct {
-        struct comparison *comparison;
-        uint64_t source;
-    } items[SPECIFICATIONS_PER_CALL_MAX];
-};
-
-struct comparer {
-    struct standby *standby;
-    struct survey_queue *queue;
-    struct comparison *to_ask; /* The longest waiting comes first. */
-    struct fetch fetches[FETCHES_MAX];
-    size_t unstored_bytes;
 };
 
 static struct comparison *comparison_of(struct check_job *job)
@@ -53,7 +32,7 @@ static struct comparison *comparison_of(struct check_job *job)
 
 static struct comparer *comparer_of(const struct comparison *e)
 {
-    return e->survey.job->standby->comparer;
+    return &e->survey.job->standby->comparer;
 }
 
 static uint64_t now_ms(const struct comparison *e)
@@ -132,7 +111,7 @@ static void compare(struct comparison *e)
     struct check_job *job = e->survey.job;
 
     if (e->digest != 0) {
-        survey_queue_add(comparer_of(e)->queue, &e->survey, job->is_answering);
+        survey_queue_add(e->survey.job->standby->comparing, &e->survey, job->is_answering);
         return;
     }
     if (job->has_fault)
@@ -328,7 +307,7 @@ static void on_answer(uint32_t code, const char *, const struct value *result, v
 {
     struct fetch *f = data;
 
-    if (f->comparer->standby->closing)
+    if (f->standby->closing)
         return;
     for (unsigned i = 0; i < f->count; i++) {
         struct comparison *e = f->items[i].comparison;
@@ -338,7 +317,7 @@ static void on_answer(uint32_t code, const char *, const struct value *result, v
             code == 0);
     }
     f->node = 0;
-    comparer_flush(f->comparer);
+    comparer_flush(f->standby);
 }
 
 static bool node_is_being_asked(const struct comparer *k, uint32_t node)
@@ -350,12 +329,13 @@ static bool node_is_being_asked(const struct comparer *k, uint32_t node)
 }
 
 /* Move the waiting runs of one owner into `f`. Returns the connection; null: there are none. */
-static struct rpc_conn *fill_fetch(struct comparer *k, struct fetch *f)
+static struct rpc_conn *fill_fetch(struct standby *s, struct fetch *f)
 {
+    struct comparer *k = &s->comparer;
     struct rpc_conn *conn = nullptr;
     struct comparison *e, *next;
 
-    *f = (struct fetch){.comparer = k};
+    *f = (struct fetch){.standby = s};
     DL_FOREACH_SAFE2(k->to_ask, e, next, ask_next)
     {
         const struct resource *source =
@@ -369,7 +349,7 @@ static struct rpc_conn *fill_fetch(struct comparer *k, struct fetch *f)
             continue;
         DL_DELETE2(k->to_ask, e, ask_prev, ask_next);
         if (conn == nullptr && node != 0)
-            conn = peers_get(k->standby->config.peers, node);
+            conn = peers_get(s->config.peers, node);
         if (conn == nullptr) {
             go_on_after_asking(e, false, false);
             continue;
@@ -387,7 +367,7 @@ static void send_fetch(struct fetch *f, struct rpc_conn *conn)
     struct message params;
     struct sink *s = message_begin_map(&params);
 
-    sink_kv_uint(s, "machine", f->comparer->standby->root_directory);
+    sink_kv_uint(s, "machine", f->standby->root_directory);
     sink_kv_array(s, "resources", f->count);
     for (unsigned i = 0; i < f->count; i++) {
         sink_map(s, 2);
@@ -398,17 +378,19 @@ static void send_fetch(struct fetch *f, struct rpc_conn *conn)
 }
 
 /* No call is made while too many specifications wait in memory to be stored. */
-void comparer_flush(struct comparer *k)
+void comparer_flush(struct standby *s)
 {
+    struct comparer *k = &s->comparer;
+
     for (struct fetch *f = k->fetches; f < k->fetches + FETCHES_MAX; f++) {
         if (f->node != 0 || k->to_ask == nullptr || k->unstored_bytes > UNSTORED_BYTES_MAX)
             continue;
-        struct rpc_conn *conn = fill_fetch(k, f);
+        struct rpc_conn *conn = fill_fetch(s, f);
 
         if (conn != nullptr)
             send_fetch(f, conn);
     }
-    survey_queue_run(k->queue);
+    survey_queue_run(s->comparing);
 }
 
 /* -------------------------------------------------------------------- the row */
@@ -496,7 +478,7 @@ void comparison_release(struct check_job *job)
     e->survey.job = job;
     drop_unstored(e);
     free(e->why_none);
-    survey_queue_prune(comparer_of(e)->queue);
+    survey_queue_prune(e->survey.job->standby->comparing);
 }
 
 bool comparison_is_complete(const struct standby *s, uint64_t resource)
@@ -507,24 +489,5 @@ bool comparison_is_complete(const struct standby *s, uint64_t resource)
            comparison_of(job)->compared_digest != 0;
 }
 
-struct comparer *comparer_new(struct standby *s)
-{
-    static const struct survey_plan plan = {CHECK_FILES, "compare-files", write_request,
+const struct survey_plan comparison_plan = {CHECK_FILES, "compare-files", write_request,
                                             on_compared};
-    struct comparer *k = xcalloc(1, sizeof *k);
-
-    k->standby = s;
-    k->queue = survey_queue_new(&s->config, &plan);
-    return k;
-}
-
-void comparer_close(struct comparer *k)
-{
-    survey_queue_close(k->queue);
-}
-
-void comparer_free(struct comparer *k)
-{
-    survey_queue_free(k->queue);
-    free(k);
-}

@@ -14,7 +14,7 @@
 #define HOLDFAST_NODE_CHECKS_FILES_COMPARER_H
 
 #include "base/bytes.h"
-#include "node/checks/files/survey_queue.h"
+#include "node/checks/files/describer.h"
 
 struct comparison {
     struct survey_job survey; /* First, so that a survey job is a struct comparison. */
@@ -37,11 +37,27 @@ struct comparison {
     bool is_complete;
 };
 
-struct comparer *comparer_new(struct standby *s);
-void comparer_close(struct comparer *k);
-void comparer_free(struct comparer *k); /* Call after the event loop has exited. */
+enum { FETCHES_MAX = 4 };
+
+struct comparer {
+    struct comparison *to_ask; /* The longest waiting comes first. */
+    /* The calls of peer.specification. Their jobs are running, and so are not freed. */
+    struct fetch {
+        struct standby *standby;
+        uint32_t node; /* 0: this entry is free. */
+        unsigned count;
+        struct {
+            struct comparison *comparison;
+            uint64_t source;
+        } items[SPECIFICATIONS_PER_CALL_MAX];
+    } fetches[FETCHES_MAX];
+    size_t unstored_bytes;
+};
+
+extern const struct survey_plan comparison_plan;
+
 /* Make the calls and start the process for which runs are waiting. */
-void comparer_flush(struct comparer *k);
+void comparer_flush(struct standby *s);
 
 bool comparison_covers(const struct node *self, const struct resource *r);
 enum check_need comparison_need(struct check_job *job, const struct resource *r);

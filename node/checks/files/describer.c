@@ -26,7 +26,7 @@ enum {
 };
 
 /* A call of peer.specification that waits for descriptions. */
-struct call {
+struct specification_call {
     struct rpc_request *request;
     struct message answer;
     struct sink *out;
@@ -35,12 +35,7 @@ struct call {
         bool is_being_described;
     } items[SPECIFICATIONS_PER_CALL_MAX];
     unsigned count, open;
-    struct call *next;
-};
-
-struct describer {
-    struct survey_queue *queue;
-    struct call *calls;
+    struct specification_call *next;
 };
 
 static struct described *described_of(struct check_job *job)
@@ -155,16 +150,17 @@ static void write_obstacle(uint64_t id, struct obstacle obstacle, struct sink *s
     sink_kv_bool(s, "again", obstacle.passes);
 }
 
-static bool answer_has_space(const struct describer *d, const struct call *k)
+static bool answer_has_space(const struct standby *s, const struct specification_call *k)
 {
     size_t all = 0;
 
-    for (const struct call *other = d->calls; other != NULL; other = other->next)
+    for (const struct specification_call *other = s->specification_calls; other != NULL;
+         other = other->next)
         all += other->answer.bytes.len;
     return k->answer.bytes.len < ANSWER_BYTES_MAX && all < ALL_ANSWERS_BYTES_MAX;
 }
 
-static void write_description(const struct check_job *job, struct call *k,
+static void write_description(const struct check_job *job, struct specification_call *k,
                               const struct awaited *item, const struct value *result)
 {
     uint64_t digest = value_number(result, "digest");
@@ -172,7 +168,7 @@ static void write_description(const struct check_job *job, struct call *k,
     size_t len = 0;
 
     if (digest != item->known_digest &&
-        (!answer_has_space(job->standby->describer, k) ||
+        (!answer_has_space(job->standby, k) ||
          !value_get_bin(result, "specification", &specification, &len))) {
         write_obstacle(item->id, (struct obstacle){"its owner is busy", true}, k->out);
         return;
@@ -186,11 +182,11 @@ static void write_description(const struct check_job *job, struct call *k,
     sink_end(k->out);
 }
 
-static void send_answer(struct describer *d, struct call *k)
+static void send_answer(struct standby *s, struct specification_call *k)
 {
     sink_end(k->out);
     message_reply(k->request, &k->answer);
-    LL_DELETE(d->calls, k);
+    LL_DELETE(s->specification_calls, k);
     free(k);
 }
 
@@ -199,11 +195,11 @@ static void send_answer(struct describer *d, struct call *k)
 static void answer_items(const struct check_job *job, struct obstacle obstacle,
                          const struct value *result)
 {
-    struct describer *d = job->standby->describer;
+    struct standby *s = job->standby;
     uint64_t id = job->resource;
-    struct call *k, *next;
+    struct specification_call *k, *next;
 
-    LL_FOREACH_SAFE(d->calls, k, next)
+    LL_FOREACH_SAFE(s->specification_calls, k, next)
     {
         for (struct awaited *item = k->items; item < k->items + k->count; item++) {
             if (item->id != id || (obstacle.why == NULL && !item->is_being_described))
@@ -216,11 +212,11 @@ static void answer_items(const struct check_job *job, struct obstacle obstacle,
             k->open--;
         }
         if (k->open == 0)
-            send_answer(d, k);
+            send_answer(s, k);
     }
 }
 
-static void add_item(struct standby *s, struct call *k, const struct value *asked)
+static void add_item(struct standby *s, struct specification_call *k, const struct value *asked)
 {
     uint64_t id = value_number(asked, "id");
     const struct resource *r = cluster_resource(replica_cluster(s->config.replica), id);
@@ -236,17 +232,17 @@ static void add_item(struct standby *s, struct call *k, const struct value *aske
         (struct awaited){.id = id, .known_digest = value_number(asked, "digest")};
     if (!job->is_running)
         check_job_run_now(job);
-    survey_queue_add(s->describer->queue, &described_of(job)->survey, true);
+    survey_queue_add(s->describing, &described_of(job)->survey, true);
 }
 
 void describer_serve(struct standby *s, const struct value *params, struct rpc_request *request)
 {
     const struct value *asked = value_array_or_empty(params, "resources");
-    struct call *k;
+    struct specification_call *k;
     unsigned count = CALLS_MAX;
 
     if (s != NULL && !s->closing)
-        LL_COUNT(s->describer->calls, k, count);
+        LL_COUNT(s->specification_calls, k, count);
     if (count >= CALLS_MAX) {
         rpc_reply_error(request, RPC_S_SERVER_TOO_BUSY, NULL);
         return;
@@ -258,13 +254,13 @@ void describer_serve(struct standby *s, const struct value *params, struct rpc_r
     k->out = message_begin_map(&k->answer);
     sink_kv_bool(k->out, "same_machine", is_same);
     sink_kv_array_begin(k->out, "resources");
-    LL_PREPEND(s->describer->calls, k);
+    LL_PREPEND(s->specification_calls, k);
     for (uint32_t i = 0; !is_same && i < asked->len && i < SPECIFICATIONS_PER_CALL_MAX; i++)
         add_item(s, k, &asked->items[i]);
     k->open = k->count;
     if (k->open == 0)
-        send_answer(s->describer, k);
-    describer_flush(s->describer);
+        send_answer(s, k);
+    survey_queue_run(s->describing);
 }
 
 /* ----------------------------------------------------------------- describing */
@@ -277,7 +273,7 @@ static uint64_t bind_waiting_calls(const struct check_job *job)
         check_record_own(check_job_config(job)->record, job->check, job->resource);
     uint64_t known = own->count > 0 ? own->items[0].value : 0;
 
-    for (struct call *k = job->standby->describer->calls; k != NULL; k = k->next) {
+    for (struct specification_call *k = job->standby->specification_calls; k != NULL; k = k->next) {
         for (struct awaited *item = k->items; item < k->items + k->count; item++) {
             if (item->id != job->resource)
                 continue;
@@ -324,9 +320,6 @@ static void on_described(struct survey_job *survey, const struct value *result)
     else if (obstacle.why == NULL && announced.value == 0)
         obstacle =
             (struct obstacle){gap[0] != '\0' ? gap : "the record of its start is lost", false};
-    described_of(job)->ports.count = 0;
-    VALUE_EACH (port, value_get(result, "client_ports"))
-        client_ports_add(&described_of(job)->ports, (uint16_t)port->uint);
     answer_items(job, obstacle, result);
     if (obstacle.why == NULL && is_compared_elsewhere(job, check_job_resource(job)))
         check_job_record(job, job->check, &(struct check_results){&announced, 1, 1});
@@ -360,33 +353,14 @@ enum check_need description_need(struct check_job *job, const struct resource *r
 
 void description_run(struct check_job *job, const struct resource *)
 {
-    survey_queue_add(job->standby->describer->queue, &described_of(job)->survey, false);
+    survey_queue_add(job->standby->describing, &described_of(job)->survey, false);
 }
 
-struct describer *describer_new(struct standby *s)
-{
-    static const struct survey_plan plan = {CHECK_DESCRIPTION, "describe-files", write_request,
-                                            on_described};
-    struct describer *d = xcalloc(1, sizeof *d);
+const struct survey_plan description_plan = {CHECK_DESCRIPTION, "describe-files", write_request,
+                                             on_described};
 
-    d->queue = survey_queue_new(&s->config, &plan);
-    return d;
-}
-
-void describer_flush(struct describer *d)
+void describer_end_calls(struct standby *s)
 {
-    survey_queue_run(d->queue);
-}
-
-void describer_close(struct describer *d)
-{
-    survey_queue_close(d->queue);
-    while (d->calls != NULL)
-        send_answer(d, d->calls);
-}
-
-void describer_free(struct describer *d)
-{
-    survey_queue_free(d->queue);
-    free(d);
+    while (s->specification_calls != NULL)
+        send_answer(s, s->specification_calls);
 }

@@ -15,7 +15,6 @@
 #define HOLDFAST_NODE_CHECKS_FILES_DESCRIBER_H
 
 #include "node/checks/files/survey_queue.h"
-#include "node/checks/ports.h"
 
 enum { SPECIFICATIONS_PER_CALL_MAX = 64 };
 
@@ -24,15 +23,13 @@ struct described {
     uint64_t run, online_ms;  /* The `operation` that was last seen Online, and since when. */
     /* The wall time at which that run was ordered, at the earliest. */
     uint64_t started_run, started_ms;
-    uint64_t described_run;    /* The run that the last process was asked to describe. */
-    struct client_ports ports; /* The ports of the last description. */
+    uint64_t described_run; /* The run that the last process was asked to describe. */
 };
 
-struct describer *describer_new(struct standby *s);
-void describer_close(struct describer *d);
-void describer_free(struct describer *d); /* Call after the event loop has exited. */
-/* Start the process for which runs are waiting. */
-void describer_flush(struct describer *d);
+extern const struct survey_plan description_plan;
+
+/* Answer the waiting calls with what they have, since the daemon stops. */
+void describer_end_calls(struct standby *s);
 /* Answer peer.specification. `s` may be null. */
 void describer_serve(struct standby *s, const struct value *params, struct rpc_request *request);
 
