@@ -122,19 +122,18 @@ bool place_is_state(const char *path)
     return is_within(path, places, COUNT(places));
 }
 
-bool place_belongs_to_one_service(const char *path)
+static bool belongs_to_one_service(const char *path)
 {
     return place_is_state(path) && !place_is_standard_directory(path) &&
            strcmp(path, "/var/lib/private") != 0;
 }
 
-/* Configuration and libraries that a start writes are generated, or copied into a chroot. */
+/* Below /var/lib, a file that is named like a log is often the journal of a store. */
 bool place_may_hold_data(const char *path)
 {
-    return !place_is_log(path) && !place_is_process_marker(path) && !place_is_disposable(path) &&
-           !place_is_packaged(path) && !place_is_runtime_interface(path) &&
-           !place_is_configuration(path) && !place_is_machine_specific(path) &&
-           !place_is_library(path);
+    return !place_is_never_data(path) && !place_is_expendable(path) && !place_is_packaged(path) &&
+           (place_is_state(path) ||
+            (!place_may_be_text_log(path) && !place_is_configuration(path)));
 }
 
 const char *place_top_directory(const char *directory, struct arena *a)
@@ -144,7 +143,7 @@ const char *place_top_directory(const char *directory, struct arena *a)
         bool is_shard = name[strspn(name, "0123456789abcdef-")] == '\0' &&
                         strcmp(name, "db") != 0 && !place_is_standard_directory(parent);
 
-        if (!is_shard && !place_belongs_to_one_service(parent))
+        if (!is_shard && !belongs_to_one_service(parent))
             return directory;
         directory = parent;
     }
@@ -161,7 +160,8 @@ static bool matches_any(const char *text, const char *const *patterns, unsigned 
 bool place_is_never_data(const char *path)
 {
     static const char *const places[] = {
-        "/boot", "/run", "/tmp", "/var/cache", "/var/log", "/var/tmp", "/var/lib/libvirt/qemu"};
+        "/boot",    "/run",     "/tmp",     "/var/cache",
+        "/var/log", "/var/run", "/var/tmp", "/var/lib/libvirt/qemu"};
     /* Of all that a container engine stores, only the volumes outlive a container. */
     static const char *const engines[] = {"/var/lib/docker/*",   "/var/lib/container[sd]/*",
                                           "*/overlay*/*/diff/*", "*/snapshots/*/fs/*",

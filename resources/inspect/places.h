@@ -21,8 +21,6 @@ bool place_is_packaged(const char *path);
 bool place_is_disposable(const char *path);
 /* Services keep their state there. */
 bool place_is_state(const char *path);
-/* The path is /var/lib/NAME or the like, or lies below that. */
-bool place_belongs_to_one_service(const char *path);
 /* Nothing in the path says that the file is a log, a cache, configuration or a program. */
 bool place_may_hold_data(const char *path);
 /* Get /var/lib/NAME or the like for a directory below it. Of any other, leave out the last names

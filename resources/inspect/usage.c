@@ -1,6 +1,5 @@
 #include "resources/inspect/usage.h"
 
-#include <ctype.h>
 #include <fcntl.h>
 #include <fts.h>
 #include <limits.h>
@@ -111,19 +110,10 @@ static void write_ports(struct usage *u, const char *records)
 
 /* ----------------------------------------------- paths with the node's name */
 
-static const char *find_word(const char *text, const char *word)
-{
-    for (const char *at = text; word[0] != '\0' && (at = strcasestr(at, word)) != nullptr; at++)
-        if ((at == text || !isalnum((unsigned char)at[-1])) &&
-            !isalnum((unsigned char)at[strlen(word)]))
-            return at;
-    return nullptr;
-}
-
 /* Write the item of `named` for `file`, if `name` is in its path from the offset `from` on. */
 static void write_if_named(struct usage *u, const char *file, size_t from, const char *name)
 {
-    const char *at = find_word(file + from, name);
+    const char *at = text_find_word(file + from, name);
     struct stat s;
 
     if (at == nullptr || !is_data_on_storage(u, file) || lstat(file, &s) != 0 ||

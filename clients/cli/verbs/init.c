@@ -12,7 +12,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
 
-enum { LINE_BYTES = 512, WATCH_MS = 3000, WATCH_MS_MAX = 3'600'000 };
+enum { LINE_BYTES = 4096, WATCH_MS = 3000, WATCH_MS_MAX = 3'600'000 };
 
 struct dialogue {
     struct cli *cli;
@@ -124,7 +124,11 @@ static bool can_ask_user(const struct cli *cli)
 
 static enum option_id option_of(const struct value *question)
 {
-    return value_is_str(value_get(question, "name"), "data") ? OPTION_DATA : OPTION_ADDRESS;
+    const struct value *name = value_get(question, "name");
+
+    return value_is_str(name, "directories") ? OPTION_DIRECTORIES
+           : value_is_str(name, "data")      ? OPTION_DATA
+                                             : OPTION_ADDRESS;
 }
 
 /* Get the user's next line that is not empty; NULL at the end of the input. */

@@ -126,11 +126,12 @@ function questionFields(form, { name, text, choices }) {
 function answerFields(form, proposal) {
     if (!proposal)
         return [];
-    const asksForData = proposal.questions.some(({ name }) => name === 'data');
+    const asked = proposal.questions.map(({ name }) => name);
+    const takesDirectories = asked.includes('data') && !asked.includes('directories');
 
     return [
         ...proposal.questions.flatMap(question => questionFields(form, question)),
-        ...asksForData && proposal.type === 'systemd' ? [{
+        ...takesDirectories && proposal.type === 'systemd' ? [{
             name: 'directories',
             label: 'Data directories',
             placeholder: proposal.directories.join(', ') || 'None was found',

@@ -25,7 +25,6 @@ struct discovery {
     struct api *api;
     struct subprocess *process;
     struct bytes input, output;
-    bool is_watcher;
     rpc_done done;
     void *data;
     struct discovery *prev, *next;
@@ -74,15 +73,13 @@ static void on_discovery_exit(int end, void *data)
     free(d);
 }
 
-/* Watchers have a limit of their own, because they run for long. */
-static void start_process(struct api *api, const char *verb, struct message *input,
-                          unsigned watch_ms, rpc_done done, void *data)
+void discovery_run(struct api *api, const char *verb, struct message *input, rpc_done done,
+                   void *data)
 {
     struct discovery *d;
-    unsigned count = 0;
+    unsigned count;
 
-    DL_FOREACH(api->discoveries, d)
-    count += d->is_watcher == (watch_ms > 0);
+    DL_COUNT(api->discoveries, d, count);
     if (api->closing || count >= DISCOVERIES_MAX) {
         message_release(input);
         done(ERROR_BUSY, "the node is stopping, or is looking at other services. Try again", NULL,
@@ -92,18 +89,15 @@ static void start_process(struct api *api, const char *verb, struct message *inp
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     d = xcalloc(1, sizeof *d);
-    *d = (struct discovery){.api = api,
-                            .input = message_take_bytes(input),
-                            .is_watcher = watch_ms > 0,
-                            .done = done,
-                            .data = data};
+    *d = (struct discovery){
+        .api = api, .input = message_take_bytes(input), .done = done, .data = data};
     DL_APPEND(api->discoveries, d);
     subprocess_start(
         api->config.loop,
         &(struct subprocess_plan){.args = (char *[]){arena_strdup(&a, api->config.file->monitor),
                                                      arena_strdup(&a, verb), NULL},
                                   .input = &d->input,
-                                  .timeout_ms = DISCOVERY_MS + watch_ms,
+                                  .timeout_ms = DISCOVERY_MS,
                                   .output = &d->output,
                                   .output_bytes_max = DISCOVERY_BYTES_MAX,
                                   .done = on_discovery_exit,
@@ -111,38 +105,17 @@ static void start_process(struct api *api, const char *verb, struct message *inp
         &d->process);
 }
 
-void discovery_run(struct api *api, const char *verb, struct message *input, rpc_done done,
-                   void *data)
-{
-    start_process(api, verb, input, 0, done, data);
-}
-
-static void write_input(struct api *api, const struct value *params, const char *storage,
-                        struct sink *s)
+static void discover_here(struct api *api, const struct value *params, const char *storage,
+                          rpc_done done, void *data)
 {
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
+    struct message input;
+    struct sink *s = message_begin_map(&input);
 
     sink_kv_str(s, "dir", arena_printf(&a, "%s/" OBSERVED_DIRECTORY, api->config.file->data_dir));
     write_question(params, storage, s);
     write_property(api_cluster(api), "devices", "Device", s);
     write_property(api_cluster(api), "managed", "ServiceName", s);
-}
-
-static void on_watcher_exit(uint32_t, const char *, const struct value *, void *) {}
-
-/* The watcher starts first, so that it sees what the service does for the trials of checks. */
-static void discover_here(struct api *api, const struct value *params, const char *storage,
-                          rpc_done done, void *data)
-{
-    unsigned watch_ms = (unsigned)value_number(params, "watch_ms");
-    struct message input;
-
-    if (watch_ms > 0) {
-        write_input(api, params, storage, message_begin_map(&input));
-        sink_kv_bool(&input.msgpack.sink, "watch", true);
-        start_process(api, DISCOVERY_VERB, &input, watch_ms, on_watcher_exit, nullptr);
-    }
-    write_input(api, params, storage, message_begin_map(&input));
     discovery_run(api, DISCOVERY_VERB, &input, done, data);
 }
 

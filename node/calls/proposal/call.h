@@ -1,7 +1,5 @@
 /* Answers group.propose. The node that has the service looks at it in a process of its own, and the
- * node that was called makes the proposal. A call with `watch_ms` also starts a process that
- * watches the node's units. It ends after that time, or with the next call about the same service.
- * Loop thread.
+ * node that was called makes the proposal. Loop thread.
  *
  *   peer.discover  {service, services, without, directories, storage, watch_ms}  ->  as in
  * resources/inspect/discovery/protocol.h */

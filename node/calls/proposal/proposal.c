@@ -203,7 +203,10 @@ static const char *select_data(struct group_proposal *p)
         const char *path = value_text(directory, "path");
         const struct resource *r =
             value_is_true(directory, "in_layer") ? nullptr : find_resource(p, mounts_path, path);
+        const char **list = value_is_true(directory, "in_layer") ? &p->layer_data : &p->local_data;
 
+        if (r == nullptr && !value_is_true(directory, "shared"))
+            *list = *list == nullptr ? path : arena_printf(p->a, "%s, %s", *list, path);
         if (r == nullptr)
             items[data->len++] = *directory;
         else if (fault == nullptr)
@@ -270,20 +273,9 @@ static void add_note(struct group_proposal *p, const char *text)
         p->notes[p->note_count++] = text;
 }
 
-static const char *list_local_data(const struct group_proposal *p, bool in_layer)
-{
-    const char *list = NULL;
-
-    VALUE_EACH (data, p->data)
-        if (!value_is_true(data, "shared") && value_is_true(data, "in_layer") == in_layer)
-            list = list == NULL ? value_text(data, "path")
-                                : arena_printf(p->a, "%s, %s", list, value_text(data, "path"));
-    return list;
-}
-
 static bool has_local_data(const struct group_proposal *p)
 {
-    return list_local_data(p, false) != NULL || list_local_data(p, true) != NULL;
+    return p->local_data != NULL || p->layer_data != NULL;
 }
 
 static bool name_is_used(const struct group_proposal *p, const char *name)
@@ -370,7 +362,7 @@ static const char *plan_storage(struct group_proposal *p)
 {
     const struct value *storage = value_get(p->found, "storage");
 
-    if (!has_local_data(p))
+    if (!has_local_data(p) && !p->asks_for_homes)
         return arena_printf(p->a, "%s has no known data on %s that could move to %s.%s", p->service,
                             p->node, p->storage,
                             p->is_container || p->is_guest
@@ -407,7 +399,7 @@ static void decide_host_name(struct group_proposal *p)
 
 static void note_consequences(struct group_proposal *p)
 {
-    const char *local = list_local_data(p, false), *layer = list_local_data(p, true);
+    const char *local = p->local_data, *layer = p->layer_data;
     bool is_device = value_is_str(value_get(value_get(p->found, "storage"), "kind"), "device");
 
     if (p->is_incomplete)
@@ -444,6 +436,8 @@ static const char *decide_data(struct group_proposal *p, const char *answer)
     bool has_data = p->data->len > 0;
 
     p->storage = proposal_names_storage(answer) ? answer : nullptr;
+    p->asks_for_homes = (answer[0] == '\0' || p->storage != nullptr) &&
+                        value_array_or_empty(p->found, "homes")->len > 0;
     if ((answer[0] == '\0' || p->storage != nullptr) && p->existing != nullptr) {
         if (!has_local_data(p)) {
             p->home = has_data || p->is_guest ? DATA_SHARED : DATA_NONE;
@@ -584,11 +578,6 @@ static const char *find_conflict(const struct group_proposal *p)
 
 /* ------------------------------------------------------------------ the whole */
 
-bool proposal_asks_for_data(const struct group_proposal *p)
-{
-    return p->home == DATA_UNDECIDED;
-}
-
 /* A guest has addresses of its own. */
 bool proposal_asks_for_address(const struct group_proposal *p)
 {
@@ -611,7 +600,6 @@ static void decide_address(struct group_proposal *p, const char *answer)
 const char *proposal_make(struct group_proposal *p, const struct cluster *c, const char *node,
                           const struct value *params, const struct value *found, struct arena *a)
 {
-    const char *address = value_text(params, "address"), *group = value_text(params, "group");
     const char *file = value_text(params, "file"), *type = value_text(found, "type");
     const struct value *properties = value_get_map(found, "properties");
 
@@ -630,10 +618,10 @@ const char *proposal_make(struct group_proposal *p, const struct cluster *c, con
         return "the node has not understood the request";
     for (uint32_t i = 0; properties != NULL && i < properties->len; i++)
         p->is_incomplete |= proposal_value_is_incomplete(&properties->pairs[i].value);
-    const char *fault = choose_group(p, group);
+    const char *fault = choose_group(p, value_text(params, "group"));
 
     p->file = file[0] != '\0' ? file : arena_printf(a, "%s.toml", p->prefix);
-    decide_address(p, address);
+    decide_address(p, value_text(params, "address"));
     if (p->is_guest && p->address != NULL && p->address[0] != '\0')
         return "a guest takes its own addresses along, and needs no floating IP. Leave --address "
                "out";

@@ -49,10 +49,13 @@ struct group_proposal {
     const struct group *existing; /* The group that the service is added to; NULL: a new one. */
     const char *prefix;           /* Of the names of new resources. */
     const struct value *data;     /* The directories of `found` that `existing` does not mount. */
-    const char *host_name;        /* The value of HostName; or NULL. */
+    /* Those of `data` that are on the node, and in a container's own layer, as texts; or NULL. */
+    const char *local_data, *layer_data;
+    const char *host_name; /* The value of HostName; or NULL. */
     bool is_container, is_guest;
     bool is_incomplete; /* Values that may be secrets are withheld. */
 
+    bool asks_for_homes; /* It is open whether the `homes` of `found` are data. */
     const char *address; /* NULL: not answered; "": none. */
     enum data_home home;
     const char *storage;   /* With DATA_STORAGE: as it was named. */
@@ -75,7 +78,6 @@ const char *proposal_check_params(const struct cluster *c, const struct value *p
 const char *proposal_make(struct group_proposal *p, const struct cluster *c, const char *node,
                           const struct value *params, const struct value *found, struct arena *a);
 
-bool proposal_asks_for_data(const struct group_proposal *p);
 bool proposal_asks_for_address(const struct group_proposal *p);
 /* Get the name of a new resource. */
 const char *proposal_name(const struct group_proposal *p, const char *suffix);

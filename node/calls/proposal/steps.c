@@ -316,20 +316,26 @@ static void complete_definition(const struct writer *w)
                           w->p->file, w->p->type));
 }
 
-/* A missing copy would fail the group, and so interrupt the services that it has already. */
-static void extend_group(const struct writer *w)
+/* A missing copy would fail an existing group, and so interrupt the services that it has. */
+static void apply_definition(const struct writer *w)
 {
     const struct group_proposal *p = w->p;
-    const char *both = arena_printf(w->a, "holdfast export %s | cat - %s",
-                                    shell_operand(p->group).text, shell_path(p->file).text);
+    const char *pipe = "", *file = quoted(w, p->file);
 
+    if (p->existing != nullptr) {
+        pipe = arena_printf(w->a, "holdfast export %s | cat - %s | ", shell_operand(p->group).text,
+                            shell_path(p->file).text);
+        file = "-";
+    }
     COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
-            "%s | holdfast plan -", both);
-    struct step *step = add_step(w, "apply", STEP_HERE, "add the service to the group.");
+            "%sholdfast plan %s", pipe, file);
+    struct step *step = add_step(w, "apply", STEP_HERE,
+                                 p->existing != nullptr ? "add the service to the group."
+                                                        : "create and start the group.");
 
     if (p->shares_disk)
         COMMAND(w, step, "test -d %s", quoted(w, p->copies));
-    COMMAND(w, step, "%s | holdfast apply - --wait", both);
+    COMMAND(w, step, "%sholdfast apply %s --wait", pipe, file);
 }
 
 static void order_existing_parts(const struct writer *w)
@@ -356,45 +362,17 @@ static void order_existing_parts(const struct writer *w)
 static void prove_failover(const struct writer *w)
 {
     const struct group_proposal *p = w->p;
-    const char *of_node =
-        arena_printf(w->a, "holdfast cluster drill %s", shell_operand(p->node).text);
-    const char *text = "prove the failover.";
+    struct step *step = add_step(
+        w, "check", STEP_HERE,
+        p->mounts_storage
+            ? "prove the failover. The drill fails if the plan has said that the disk waits for "
+              "fencing: follow docs/how-to/fencing.md first."
+            : "prove the failover.");
 
-    if (p->mounts_storage)
-        text = "prove the failover. The drill fails if the plan has said that the disk waits for "
-               "fencing: follow docs/how-to/fencing.md first.";
-    struct step *step = add_step(w, "check", STEP_HERE, text);
-
-    if (p->home == DATA_REPLICATED) {
-        add_command(w, step, of_node);
-        return;
-    }
-    step->commands[step->command_count++] =
-        arena_printf(w->a, "# This moves only the group; %s would move all groups.", of_node);
-    step->commands[step->command_count++] =
-        arena_printf(w->a, "holdfast group drill %s", shell_operand(p->group).text);
-}
-
-static void finish(const struct writer *w)
-{
-    const struct group_proposal *p = w->p;
-    const char *file_word = quoted(w, p->file);
-
-    if (p->existing != nullptr) {
-        extend_group(w);
-        order_existing_parts(w);
-    } else {
-        COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
-                "holdfast plan %s", file_word);
-        COMMAND(w, add_step(w, "apply", STEP_HERE, "create and start the group."),
-                "holdfast apply %s --wait", file_word);
-    }
-    if (p->is_guest)
-        COMMAND(w,
-                add_step(w, "check", STEP_HERE,
-                         "let the cluster hold the guest's definition, for the other nodes."),
-                "holdfast guest adopt %s", shell_operand(p->parts[0].resource).text);
-    prove_failover(w);
+    if (p->home == DATA_REPLICATED)
+        COMMAND(w, step, "holdfast cluster drill %s", shell_operand(p->node).text);
+    else
+        COMMAND(w, step, "holdfast group drill %s", shell_operand(p->group).text);
 }
 
 const struct steps *proposal_list_steps(const struct group_proposal *p)
@@ -414,6 +392,13 @@ const struct steps *proposal_list_steps(const struct group_proposal *p)
         stop_unit(&w);
     if (p->home == DATA_STORAGE)
         move_data(&w);
-    finish(&w);
+    apply_definition(&w);
+    order_existing_parts(&w);
+    if (p->is_guest)
+        COMMAND(&w,
+                add_step(&w, "check", STEP_HERE,
+                         "let the cluster hold the guest's definition, for the other nodes."),
+                "holdfast guest adopt %s", shell_operand(p->parts[0].resource).text);
+    prove_failover(&w);
     return w.steps;
 }

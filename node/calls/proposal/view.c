@@ -6,28 +6,21 @@
 
 enum { PORTS_SHOWN_MAX = 8 };
 
-static bool is_listed_before(const struct value *ports, const struct value *port)
-{
-    for (const struct value *other = ports->items; other < port; other++)
-        if (value_number(other, "port") == value_number(port, "port") &&
-            strcmp(value_text(other, "protocol"), value_text(port, "protocol")) == 0)
-            return true;
-    return false;
-}
-
 static const char *describe_ports(const struct group_proposal *p)
 {
-    const struct value *ports = value_array_or_empty(p->found, "ports");
     const char *list = "";
     unsigned count = 0;
 
-    VALUE_EACH (port, ports)
-        if (!is_listed_before(ports, port) && ++count <= PORTS_SHOWN_MAX)
-            list = arena_printf(p->a, "%s%s%" PRIu64 "/%s", list, count > 1 ? ", " : "",
-                                value_number(port, "port"), value_text(port, "protocol"));
+    VALUE_EACH (port, value_get(p->found, "ports")) {
+        const char *item = arena_printf(p->a, ", %" PRIu64 "/%s", value_number(port, "port"),
+                                        value_text(port, "protocol"));
+
+        if (strstr(list, item) == NULL && ++count <= PORTS_SHOWN_MAX)
+            list = arena_printf(p->a, "%s%s", list, item);
+    }
     if (count == 0)
         return "It listens on no port.";
-    return arena_printf(p->a, "It listens on %s%s.", list,
+    return arena_printf(p->a, "It listens on %s%s.", list + strlen(", "),
                         count > PORTS_SHOWN_MAX ? " and further ports" : "");
 }
 
@@ -76,11 +69,10 @@ static void write_findings(const struct group_proposal *p, struct sink *s)
                                  value_is_true(data, "shared") ? "data on shared storage" : "data",
                                  value_text(data, "reason")));
     if (value_array_or_empty(p->found, "data")->len == 0)
-        sink_str(s,
-                 p->is_container || p->is_guest
-                     ? "No data was found."
-                     : "No data was found. If it has some, use the service while it is watched, or "
-                       "name its directories with --directories.");
+        sink_str(s, "No data was found.");
+    if (!p->is_container && !p->is_guest)
+        sink_str(s, "Data that the service did not write while it was watched can be missing here. "
+                    "If so, name all its directories with --directories.");
     sink_end(s);
 }
 
@@ -112,10 +104,31 @@ static void begin_question(struct sink *s, const char *name, const char *text)
     sink_kv_array_begin(s, "choices");
 }
 
+/* Append the paths of `items`, or of their fields `path`, as --directories takes them. */
+static const char *append_paths(const char *list, const struct value *items, struct arena *a)
+{
+    VALUE_EACH (item, items)
+        list = arena_printf(a, "%s%s%s", list, list[0] != '\0' ? "," : "",
+                            item->type == VALUE_STR ? item->str : value_text(item, "path"));
+    return list;
+}
+
 static void write_questions(const struct group_proposal *p, struct sink *s)
 {
     sink_kv_array_begin(s, "questions");
-    if (proposal_asks_for_data(p)) {
+    if (p->asks_for_homes) {
+        const char *data = append_paths("", value_get(p->found, "data"), p->a);
+
+        begin_question(s, "directories",
+                       "The service lets users log in, and homes have files. Which directories "
+                       "hold its data?");
+        write_choice(s, append_paths(data, value_get(p->found, "homes"), p->a),
+                     "The homes move with the service");
+        write_choice(s, data[0] != '\0' ? data : "none",
+                     "The homes stay, and clients do not find their files after a move");
+        sink_end(s);
+    }
+    if (p->home == DATA_UNDECIDED) {
         begin_question(s, "data", "Where is the data to live? Holdfast copies none between nodes.");
         write_choice(s, "DEVICE", "On a disk that all nodes can reach");
         write_choice(s, "HOST:/PATH", "On an NFS export");
@@ -157,7 +170,8 @@ static void write_step(const struct group_proposal *p, const struct step *step, 
 
 void proposal_write(const struct group_proposal *p, struct sink *s)
 {
-    bool is_complete = !proposal_asks_for_data(p) && !proposal_asks_for_address(p);
+    bool is_complete =
+        !p->asks_for_homes && p->home != DATA_UNDECIDED && !proposal_asks_for_address(p);
     const struct steps *steps = is_complete ? proposal_list_steps(p) : NULL;
 
     sink_kv_str(s, "node", p->node);

@@ -322,17 +322,18 @@ void container_describe(struct subject *s, const struct sighted *found)
                                 .config = value_get_map(all, "Config"),
                                 .host = value_get_map(all, "HostConfig"),
                                 .defaults = value_get(value_get(found->answer, "image"), "Config"),
-                                .properties = &s->properties.msgpack.sink};
+                                .properties = s->answer};
     const char *restart = value_text(value_get(c.host, "RestartPolicy"), "Name");
     pid_t pid = (pid_t)value_number(value_get(all, "State"), "Pid");
     char *cgroup = pid != 0 ? cgroup_path_of(pid) : NULL;
-    struct sink *details = &s->details.msgpack.sink;
 
     s->name = value_text(all, "Name") + (value_text(all, "Name")[0] == '/');
     s->is_one_of_many = true;
     refuse_if_unmanageable(&c);
+    sink_kv_map_begin(s->answer, "properties");
     write_properties(&c);
-    sink_kv_bool(details, "restarts", restart[0] != '\0' && strcmp(restart, "no") != 0);
+    sink_end(s->answer);
+    sink_kv_bool(s->answer, "restarts", restart[0] != '\0' && strcmp(restart, "no") != 0);
     container_data_search(s, found->answer);
     subject_list_processes(s, cgroup != NULL ? cgroup : "");
     free(cgroup);

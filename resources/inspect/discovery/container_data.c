@@ -56,14 +56,19 @@ static struct volume read_volume(struct subject *s, const struct value *mount,
     return v;
 }
 
+static void add_volume(struct subject *s, const struct volume *v, bool is_shared)
+{
+    subject_add_data(s, (struct data_directory){
+                            .path = v->path,
+                            .target = v->target,
+                            .reason = arena_printf(s->a, "it is the volume at %s", v->target),
+                            .is_shared = is_shared});
+}
+
 static void note_mounted_volume(struct subject *s, const struct volume *v)
 {
     if (filesystem_is_network(v->type, v->device) && v->path[0] == '/')
-        subject_add_data(s, (struct data_directory){
-                                .path = v->path,
-                                .target = v->target,
-                                .reason = arena_printf(s->a, "it is the volume at %s", v->target),
-                                .is_shared = true});
+        add_volume(s, v, true);
     else
         subject_gap(s,
                     "The engine mounts the volume %s, at %s, from storage of its own. Its files "
@@ -78,7 +83,7 @@ static void note_directory(struct subject *s, const struct volume *v, const stru
     if (is_of_node &&
         (!v->is_writable || place_is_runtime_interface(v->path) || f->kind == PATH_SPECIAL))
         return;
-    if (v->is_writable && path_is_for_scratch(v->target))
+    if (v->is_writable && place_is_never_data(v->target))
         text_set_add(&s->disposable, v->target);
     else if (f->kind != PATH_DIRECTORY)
         subject_gap(s,
@@ -88,11 +93,7 @@ static void note_directory(struct subject *s, const struct volume *v, const stru
     else if (place_is_standard_directory(v->path) && !f->mount->is_shared)
         subject_gap_common_volume(s, v->path);
     else
-        subject_add_data(s, (struct data_directory){
-                                .path = v->path,
-                                .target = v->target,
-                                .reason = arena_printf(s->a, "it is the volume at %s", v->target),
-                                .is_shared = f->mount->is_shared});
+        add_volume(s, v, f->mount->is_shared);
 }
 
 static void write_volume(struct subject *s, struct volume v, struct sink *out)
@@ -143,11 +144,9 @@ static bool is_in_mount(const struct value *container, const char *path)
 /* Returns false if no volume can hold the file. */
 static bool add_directory_in_layer(struct subject *s, const char *file)
 {
-    const char *directory = path_parent(file, s->a);
+    const char *directory = place_top_directory(path_parent(file, s->a), s->a);
 
-    while (place_belongs_to_one_service(path_parent(directory, s->a)))
-        directory = path_parent(directory, s->a);
-    if (!path_suggests_data(file) || place_is_standard_directory(directory))
+    if (!place_may_hold_data(file) || place_is_standard_directory(directory))
         return false;
     subject_add_data(s, (struct data_directory){
                             .path = directory,
@@ -195,14 +194,12 @@ static void search_layer(struct subject *s, const struct value *container,
     for (uint32_t i = 0; changes != NULL && pid != 0 && i < changes->len && i < CHANGES_MAX; i++) {
         const char *path = value_text(&changes->items[i], "Path");
 
-        if (path[0] != '/' || path_is_for_scratch(path) || place_is_runtime_interface(path) ||
+        if (path[0] != '/' || place_is_never_data(path) ||
             place_source_of_cache(path, s->a) != NULL || is_in_mount(container, path) ||
             lstat(arena_printf(s->a, "/proc/%d/root%s", (int)pid, path), &file) != 0 ||
             !S_ISREG(file.st_mode) || file.st_size == 0)
             continue;
-        /* The engine provides /etc/hosts and the like. */
-        if (!add_directory_in_layer(s, path) &&
-            !name_is_in_list(path, "/etc/hosts /etc/hostname /etc/resolv.conf"))
+        if (!add_directory_in_layer(s, path))
             others[other_count++] = path;
     }
     note_lost_files(s, others, other_count);
@@ -211,17 +208,16 @@ static void search_layer(struct subject *s, const struct value *container,
 void container_data_search(struct subject *s, const struct value *answer)
 {
     const struct value *container = value_get(answer, "container");
-    struct sink *details = &s->details.msgpack.sink;
 
     refuse_subpaths(s, container);
-    sink_kv_array_begin(details, "volumes");
+    sink_kv_array_begin(s->answer, "volumes");
     VALUE_EACH (mount, value_get(container, "Mounts")) {
         if (value_is_str(value_get(mount, "Type"), "tmpfs"))
             subject_note(s, "The tmpfs at %s is carried over only if Options has it in Tmpfs.",
                          value_text(mount, "Destination"));
         else
-            write_volume(s, read_volume(s, mount, value_get(answer, "volumes")), details);
+            write_volume(s, read_volume(s, mount, value_get(answer, "volumes")), s->answer);
     }
-    sink_end(details);
+    sink_end(s->answer);
     search_layer(s, container, value_get_array(answer, "changes"));
 }

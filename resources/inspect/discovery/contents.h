@@ -4,14 +4,17 @@
 
 #include "resources/inspect/discovery/subject.h"
 
-typedef bool contents_test(struct subject *s, const struct found_path *f);
+struct contents_scope {
+    unsigned depth; /* 1 is for the entries of the directory itself. */
+    bool follows_links;
+    bool (*omits)(struct subject *s, const char *path); /* Or nullptr. */
+};
 
-/* Find a file or directory below `directory` that passes `test`; nullptr if there is none. The
- * search is limited to a few levels and a few thousand entries, and follows no link. */
-const struct found_path *contents_find(struct subject *s, const struct found_path *directory,
-                                       contents_test *test);
-/* Note what matters when the data of a unit moves: its owners, programs among it, and whether it
- * depends on the host name. */
+/* List `top` and what lies below it, upper levels first, up to 2,000 paths and a nullptr. */
+const struct found_path **contents_list(struct subject *s, const struct found_path *top,
+                                        struct contents_scope scope);
+/* Write what matters when the data of a unit moves: its owners, and whether it depends on the host
+ * name. Also note programs among it. */
 void contents_survey(struct subject *s);
 
 #endif

@@ -71,13 +71,15 @@ void domain_describe(struct subject *s, const struct sighted *found)
     const struct value *disks = value_get(found->answer, "disks");
 
     s->name = value_text(found->answer, "name");
-    sink_kv_str(&s->properties.msgpack.sink, "Domain", s->name);
+    sink_kv_map_begin(s->answer, "properties");
+    sink_kv_str(s->answer, "Domain", s->name);
     if (value_is_true(found->answer, "agent_answers"))
-        sink_kv_bool(&s->properties.msgpack.sink, "CheckHeartbeat", true);
+        sink_kv_bool(s->answer, "CheckHeartbeat", true);
     else
         subject_gap(s, "No guest agent answers, so Holdfast notices only if QEMU exits. Install "
                        "qemu-guest-agent in the guest, and set CheckHeartbeat.");
-    sink_kv_bool(&s->details.msgpack.sink, "autostart", value_is_true(found->answer, "autostart"));
+    sink_end(s->answer);
+    sink_kv_bool(s->answer, "autostart", value_is_true(found->answer, "autostart"));
     VALUE_EACH (disk, disks)
         note_disk(s, disks, disk);
 }

@@ -11,7 +11,8 @@ struct sighted {
     const struct value *answer; /* The driver's description of a container or guest. */
 };
 
-/* Each `find` only asks. `describe` then fills in the subject, whose `type` is set. */
+/* Each `find` only asks. `describe` then fills in the subject, whose `type` is set. For a
+ * container or guest, it also writes `properties` and the fields of the type to the answer. */
 struct sighted systemd_unit_find(const char *type, const char *name, struct arena *a);
 void systemd_unit_describe(struct subject *s, const struct sighted *found);
 

@@ -1,5 +1,6 @@
 #include "resources/inspect/discovery/health_check.h"
 
+#include <stdlib.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -13,17 +14,16 @@
 
 enum { TARGETS_MAX = 4, TRIAL_MS = 2500 };
 
-struct target {
-    const char *host;
+struct health_check {
+    const char *kind; /* "Http", "Command" or "Tcp"; NULL: no check has passed. */
+    const char *value, *asks;
     uint16_t port;
-    bool is_udp;
-    bool is_for_clients; /* It is a port of TCP on all addresses. */
 };
 
 struct trials {
     struct subject *s;
     uint64_t end_ms;
-    struct target targets[TARGETS_MAX];
+    const struct noted_port *targets[TARGETS_MAX];
     unsigned count;
 };
 
@@ -52,28 +52,24 @@ static unsigned rank(const struct noted_port *p)
 static bool has_target(const struct trials *t, uint16_t port)
 {
     for (unsigned i = 0; i < t->count; i++)
-        if (t->targets[i].port == port)
+        if (t->targets[i]->port == port)
             return true;
     return false;
 }
 
+static int compare_ports(const void *a, const void *b)
+{
+    return (int)rank(a) - (int)rank(b);
+}
+
+/* A port that the kernel has chosen is another one after the next start. */
 static void choose_targets(struct trials *t)
 {
-    while (t->count < TARGETS_MAX) {
-        const struct noted_port *best = NULL;
-
-        /* A port that the kernel has chosen is another one after the next start. */
-        for (const struct noted_port *p = t->s->ports; p < t->s->ports + t->s->port_count; p++)
-            if (host_on_every_node(p) != NULL && !has_target(t, p->port) &&
-                (t->count == 0 || !port_is_ephemeral(p->port)) &&
-                (best == NULL || rank(p) < rank(best)))
-                best = p;
-        if (best == NULL)
-            return;
-        t->targets[t->count++] =
-            (struct target){host_on_every_node(best), best->port, best->is_udp,
-                            !best->is_udp && name_is_in_list(best->address, "0.0.0.0 ::")};
-    }
+    qsort(t->s->ports, t->s->port_count, sizeof *t->s->ports, compare_ports);
+    for (const struct noted_port *p = t->s->ports; p < t->s->ports + t->s->port_count; p++)
+        if (t->count < TARGETS_MAX && host_on_every_node(p) != NULL && !has_target(t, p->port) &&
+            (t->count == 0 || !port_is_ephemeral(p->port)))
+            t->targets[t->count++] = p;
 }
 
 /* -------------------------------------------------------------------- trials */
@@ -122,25 +118,25 @@ static bool probe_passes(const struct trials *t, const struct health_check *c, u
            probe_run(&probe, limit_ms, service, why, sizeof why) == PROBE_PASSED;
 }
 
-static struct health_check try_check(const struct trials *t, const struct value *known,
-                                     const struct target *at)
+static const char *fill_in(const char *text, const struct noted_port *at, struct arena *a)
 {
-    struct arena *a = t->s->a;
-    struct health_check c = {"Command", value_text(known, "command"), value_text(known, "asks"),
-                             at->port, nullptr};
+    return replace_all(replace_all(text, "{host}", host_on_every_node(at), a), "{port}",
+                       arena_printf(a, "%u", at->port), a);
+}
+
+/* A connection takes no time to speak of, so it is tried even after the end. */
+static struct health_check try_check(const struct trials *t, const struct value *known,
+                                     const struct noted_port *at)
+{
+    struct health_check c = {value_text_or(known, "kind", SIZE_MAX, "Command"),
+                             fill_in(value_text(known, "value"), at, t->s->a),
+                             value_text(known, "asks"), at->port};
     uint32_t limit_ms = TRIAL_MS;
 
     value_get_u32(known, "trial_ms", &limit_ms);
-    if (c.value[0] == '\0') {
-        c.kind = "Http";
-        c.value = arena_printf(a, "http://%s:%u%s", at->host, at->port, value_text(known, "http"));
-    } else {
-        c.value = replace_all(replace_all(c.value, "{host}", at->host, a), "{port}",
-                              arena_printf(a, "%u", at->port), a);
-    }
-    if (clock_boot_ms() >= t->end_ms ||
-        !(strcmp(c.kind, "Http") == 0 ? probe_passes(t, &c, limit_ms)
-                                      : command_passes(c.value, limit_ms)))
+    if ((clock_boot_ms() >= t->end_ms && strcmp(c.kind, "Tcp") != 0) ||
+        !(strcmp(c.kind, "Command") == 0 ? command_passes(c.value, limit_ms)
+                                         : probe_passes(t, &c, limit_ms)))
         return (struct health_check){0};
     VALUE_EACH (better, value_get(known, "better")) {
         struct health_check improved = try_check(t, better, at);
@@ -148,15 +144,12 @@ static struct health_check try_check(const struct trials *t, const struct value 
         if (improved.kind != NULL)
             return improved;
     }
-    if (value_is_true(known, "weak"))
-        subject_gap(t->s,
-                    "The protocol of port %u is not known. The health check shows that the "
-                    "service reacts, but not that it works. Replace it by a request of its client.",
-                    at->port);
+    if (value_get(known, "gap") != NULL)
+        subject_gap(t->s, "%s", fill_in(value_text(known, "gap"), at, t->s->a));
     return c;
 }
 
-static bool check_suits(const struct value *known, const struct target *at)
+static bool check_suits(const struct value *known, const struct noted_port *at)
 {
     bool is_for_port = value_get(known, "ports") == NULL;
 
@@ -171,28 +164,11 @@ static struct health_check try_checks(const struct trials *t, const struct value
 
     VALUE_EACH (known, checks) {
         for (unsigned i = 0; c.kind == NULL && i < t->count; i++)
-            if (check_suits(known, &t->targets[i]))
-                c = try_check(t, known, &t->targets[i]);
+            if (check_suits(known, t->targets[i]))
+                c = try_check(t, known, t->targets[i]);
         if (c.kind != NULL)
             break;
     }
-    return c;
-}
-
-static struct health_check try_connection(const struct trials *t)
-{
-    if (t->count == 0 || t->targets[0].is_udp)
-        return (struct health_check){0};
-    const struct target *at = &t->targets[0];
-    struct health_check c = {"Tcp", arena_printf(t->s->a, "%s:%u", at->host, at->port),
-                             "only connects to its port", at->port, nullptr};
-
-    if (!probe_passes(t, &c, TRIAL_MS))
-        return (struct health_check){0};
-    subject_gap(t->s,
-                "The service has answered no request on port %u, so the health check would not "
-                "notice that it hangs. Set CheckCommand to a request of its client.",
-                at->port);
     return c;
 }
 
@@ -201,15 +177,17 @@ static const char *try_other_ports(const struct trials *t, uint16_t checked)
 {
     const char *opens = "";
 
-    for (const struct target *at = t->targets; at < t->targets + t->count; at++)
-        if (at->is_for_clients && at->port != checked && !port_is_ephemeral(at->port))
-            opens = arena_printf(t->s->a, "%s </dev/tcp/%s/%u", opens, at->host, at->port);
+    for (auto at = t->targets; at < t->targets + t->count; at++)
+        if (!(*at)->is_udp && name_is_in_list((*at)->address, "0.0.0.0 ::") &&
+            (*at)->port != checked && !port_is_ephemeral((*at)->port))
+            opens = arena_printf(t->s->a, "%s </dev/tcp/%s/%u", opens, host_on_every_node(*at),
+                                 (*at)->port);
     const char *command = arena_printf(t->s->a, "timeout 10 bash -c 'true%s'", opens);
 
     return opens[0] != '\0' && command_passes(command, TRIAL_MS) ? command : nullptr;
 }
 
-struct health_check health_check_choose(struct subject *s, uint64_t end_ms)
+void health_check_write(struct subject *s, uint64_t end_ms, struct sink *out)
 {
     struct trials t = {.s = s, .end_ms = end_ms};
 
@@ -218,16 +196,18 @@ struct health_check health_check_choose(struct subject *s, uint64_t end_ms)
 
     if (c.kind == NULL)
         c = try_checks(&t, known_list("protocols", s->a));
-    if (c.kind == NULL)
-        c = try_connection(&t);
-    if (c.kind == NULL)
+    if (c.kind == NULL) {
         subject_gap(s,
                     "No health check was found, because %s. Holdfast would notice only that the "
                     "service exits. Set CheckCommand to a request of its client.",
                     s->port_count == 0 ? "the service listens on no port"
                     : t.count == 0     ? "the service listens on no address that every node has"
                                        : "none of the known requests was answered");
-    else
-        c.connects = try_other_ports(&t, c.port);
-    return c;
+        return;
+    }
+    sink_kv_map(out, "check", 4);
+    sink_kv_str(out, "connects", try_other_ports(&t, c.port));
+    sink_kv_str(out, "kind", c.kind);
+    sink_kv_str(out, "value", c.value);
+    sink_kv_str(out, "asks", c.asks);
 }

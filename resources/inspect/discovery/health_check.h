@@ -4,15 +4,8 @@
 
 #include "resources/inspect/discovery/subject.h"
 
-struct health_check {
-    const char *kind; /* "Http", "Command" or "Tcp"; NULL: no check has passed. */
-    const char *value, *asks;
-    uint16_t port;
-    const char *connects; /* A command that connects to the service's other ports, or NULL. */
-};
-
-/* Get the first check that passes, and note what it cannot see. No trial begins after `end_ms` of
- * clock_boot_ms(). */
-struct health_check health_check_choose(struct subject *s, uint64_t end_ms);
+/* Write the first check that passes as `check` of protocol.h, and note what it cannot see. No trial
+ * begins after `end_ms` of clock_boot_ms(). */
+void health_check_write(struct subject *s, uint64_t end_ms, struct sink *out);
 
 #endif

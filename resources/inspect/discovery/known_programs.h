@@ -7,17 +7,16 @@
  *     listen         the setting that makes it listen on other addresses
  *     advice         a sentence for its administrator
  *   protocols      the checks to try on any service, after those of its programs
- *   engine_stores  directories of container engines, which are never a service's data as a whole
  *   infrastructure patterns for the names of the units that serve the machine itself
  *
  * A check has these:
  *
- *   command, http  a shell command with {host} and {port}, or the path of a URL. A command must
- *                  use {port}, so that another server of the same program cannot pass it
+ *   kind, value    Http, Tcp or by default Command, and its value with {host} and {port}. A command
+ *                  must use {port}, so that another server of the same program cannot pass it
  *   asks           completes "The health check ..."
  *   ports, udp     it is only for these ports; it is also for those of UDP
  *   trial_ms       how long to wait for it while the service is discovered
- *   weak           it shows little, and a better one should be written
+ *   gap            sentences that say how little it shows
  *   better         checks to try if this one has passed; the first that passes replaces it */
 #ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_KNOWN_PROGRAMS_H
 #define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_KNOWN_PROGRAMS_H

@@ -1,6 +1,5 @@
 #include "resources/inspect/discovery/processes.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/os/process.h"
+#include "base/text.h"
 #include "resources/inspect/places.h"
 #include "resources/inspect/process_mounts.h"
 #include "resources/inspect/recorder/file_events.h"
@@ -34,12 +34,14 @@ static const char *proc_file(struct subject *s, pid_t pid, const char *name)
 static void translate_path(const char *path, unsigned use, void *data)
 {
     const struct observation *o = data;
+
+    o->s->uses_pam |= text_starts_with(path_name(path), "libpam.so");
+    if (o->on_path == NULL || (use & RECORD_READ) != 0)
+        return;
     struct process_path p = {.own = arena_strdup(o->s->a, path), .use = use};
     const struct mount_entry *m = mount_table_containing(&o->process, path);
     const char *source = m != NULL ? process_mount_on_node(m, &o->node, o->s->a) : NULL;
 
-    if (o->on_path == NULL)
-        return;
     if (m == NULL) { /* A process in a chroot has no entry for its root. */
         p.path = p.own;
     } else if (m->point[1] != '\0' || !process_has_own_root(&o->process, &o->node)) {
@@ -125,13 +127,12 @@ void processes_observe(struct subject *s,
 {
     struct observation o = {.s = s, .on_path = on_path};
     struct open_files_visit visit = {
-        .sees_written_mappings = true, .on_path = translate_path, .data = &o};
-    const pid_t *pids = (const pid_t *)(void *)s->pids.data;
+        .is_thorough = true, .sees_written_mappings = true, .on_path = translate_path, .data = &o};
     struct listeners listeners = {0};
 
     mount_table_read(AT_FDCWD, "/proc/self/mountinfo", s->a, &o.node);
-    for (size_t i = 0; i < s->pids.len / sizeof *pids && i < PROCESSES_MAX; i++)
-        observe_process(&o, pids[i], &visit);
+    for (size_t i = 0; i < pids_count(&s->pids) && i < PROCESSES_MAX; i++)
+        observe_process(&o, pids_get(&s->pids, i), &visit);
     s->port_count += listeners_select(&listeners, &visit.sockets, s->ports + s->port_count,
                                       RECORD_PORTS_MAX - s->port_count);
     listeners_release(&listeners);
@@ -146,10 +147,9 @@ static void ignore_path(const char *, unsigned, void *) {}
 void processes_note_sockets(struct subject *s, const struct local_socket *sockets)
 {
     struct open_files_visit visit = {.on_path = ignore_path};
-    const pid_t *pids = (const pid_t *)(void *)s->pids.data;
 
-    for (size_t i = 0; i < s->pids.len / sizeof *pids && i < PROCESSES_MAX; i++)
-        open_files_visit(pids[i], &visit);
+    for (size_t i = 0; i < pids_count(&s->pids) && i < PROCESSES_MAX; i++)
+        open_files_visit(pids_get(&s->pids, i), &visit);
     size_t count = visit.sockets.len / sizeof(uint64_t);
 
     if (count == 0)
@@ -167,7 +167,6 @@ void processes_note_sockets(struct subject *s, const struct local_socket *socket
 struct writer_search {
     struct subject *s;
     pid_t pid;
-    const char **writers;
 };
 
 static void note_other_writer(const char *path, unsigned use, void *data)
@@ -175,38 +174,32 @@ static void note_other_writer(const char *path, unsigned use, void *data)
     const struct writer_search *w = data;
     char name[32];
 
-    for (unsigned i = 0; use == RECORD_WRITE && i < w->s->data_count; i++)
-        if (w->writers[i] == NULL && path_is_within(path, w->s->data[i].path) &&
+    for (struct data_directory *d = w->s->data; d < w->s->data + w->s->data_count; d++)
+        if (use == RECORD_WRITE && d->other_writer == NULL && path_is_within(path, d->path) &&
             file_is_same(proc_file(w->s, w->pid, "root"), "/") &&
             file_read_line(proc_file(w->s, w->pid, "comm"), name, sizeof name))
-            w->writers[i] = arena_printf(w->s->a, "%s (process %d)", name, (int)w->pid);
+            d->other_writer = arena_printf(w->s->a, "%s (process %d)", name, (int)w->pid);
 }
 
 static bool belongs_to_service(const struct subject *s, pid_t pid)
 {
-    const pid_t *pids = (const pid_t *)(void *)s->pids.data;
-
-    for (size_t i = 0; i < s->pids.len / sizeof *pids; i++)
-        if (pids[i] == pid)
+    for (size_t i = 0; i < pids_count(&s->pids); i++)
+        if (pids_get(&s->pids, i) == pid)
             return true;
     return false;
 }
 
-void processes_find_other_writers(struct subject *s, const char *ret[DISCOVERY_DIRECTORIES_MAX])
+void processes_find_other_writers(struct subject *s)
 {
-    struct writer_search w = {.s = s, .writers = ret};
+    struct writer_search w = {.s = s};
     struct open_files_visit visit = {.on_path = note_other_writer, .data = &w};
-    DIR *proc = opendir("/proc");
-    const struct dirent *entry;
 
-    memset(ret, 0, DISCOVERY_DIRECTORIES_MAX * sizeof *ret);
-    if (proc == NULL)
-        return;
-    for (unsigned i = 0; i < OTHER_PROCESSES_MAX && (entry = readdir(proc)) != NULL; i++) {
-        w.pid = (pid_t)strtol(entry->d_name, NULL, 10);
+    for (const struct directory_entry *e =
+             found_path_list(path_lookup(s->lookup, "/proc"), OTHER_PROCESSES_MAX, s->a);
+         e != NULL && e->name != NULL; e++) {
+        w.pid = (pid_t)strtol(e->name, NULL, 10);
         if (w.pid > 1 && !belongs_to_service(s, w.pid))
             open_files_visit(w.pid, &visit);
     }
-    closedir(proc);
     bytes_release(&visit.sockets);
 }

@@ -21,8 +21,7 @@ void processes_observe(struct subject *s,
 /* Note where `s->pids` listen, and what they are connected to, among `sockets`. */
 void processes_note_sockets(struct subject *s, const struct local_socket *sockets);
 
-/* Set `ret[i]` to the name of a process outside the service that has a file in `s->data[i]` open
- * for writing, or else to NULL. */
-void processes_find_other_writers(struct subject *s, const char *ret[DISCOVERY_DIRECTORIES_MAX]);
+/* Set the `other_writer` of each directory of `s->data`. */
+void processes_find_other_writers(struct subject *s);
 
 #endif

@@ -2,22 +2,23 @@
  * yet. It changes no file of the service, but it sends requests to the service's ports. Its input
  * and its output are one MessagePack map each.
  *
- *   {service, services, without, managed, dir, directories, storage, devices}
+ *   {service, services, without, managed, dir, directories, storage, devices, watch_ms}
  *     service      NAME, or TYPE:NAME
  *     services     further units of the service
  *     without      units that must not join it
  *     managed      the values of ServiceName in the cluster's resources
  *     dir          DATA/observed, for the lock files of resources/inspect/path_lookup.h
- *     directories  the data directories, in place of those that are found
+ *     directories  the data directories, in place of those that are found; or `none`
  *     storage      the device, NFS export or shared directory that is to hold the data
  *     devices      the values of Device in the cluster's resources
+ *     watch_ms     how long to watch a running unit (watch.h); the answer then has `is_watched`
  *
  *   -> {refusal}, or {type, name, running, properties, ports, check, data, accounts, groups,
  *                     storage, notes, gaps} and the fields of the type
  *     type        systemd, docker, podman or vm
  *     properties  those of the resource, except for the checks and for Volumes. They have
  *                 DISCOVERY_WITHHELD in place of each value that may be a secret
- *     ports       [{protocol, address, port}] on this node
+ *     ports       [{protocol, port}] on this node
  *     check       {kind: Http|Command|Tcp, value, asks, connects} that has passed; missing if none
  *                 has. `connects` is a further command, which tries the other ports
  *     data        [{path, reason, shared, target, in_layer}]: the directories with data. `shared`
@@ -39,15 +40,12 @@
  *                 others: [{name, tie, managed, properties, check, starters, package, needs}] for
  *                   the service's further units. `tie` says why one has joined that was not named
  *                 host_name, bears_host_name: the node's name, and a path in the data that has it
+ *                 homes: those outside `data` that have files, if the service logs users in
  *     containers  volumes: [{source, path, target, options, mounted_on_use}], restarts.
  *                 With `mounted_on_use`, the volume has a driver or a device of its own
  *     vm          autostart
  *
- * The paths and names in `data` and `accounts` have no control characters.
- *
- * With `watch: true` in its input, the process watches the node's units, and prints nothing
- * (watch.h). A discovery of the same service ends that, unless its input has `watch_ms`. Then
- * its answer has `is_watched` if the watch goes on. */
+ * The paths and names in `data` and `accounts` have no control characters. */
 #ifndef HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROTOCOL_H
 #define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROTOCOL_H
 

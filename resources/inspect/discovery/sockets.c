@@ -1,7 +1,6 @@
 #include "resources/inspect/discovery/sockets.h"
 
 #include <arpa/inet.h>
-#include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 #include <linux/unix_diag.h>
 #include <netinet/tcp.h>
@@ -9,6 +8,7 @@
 
 #include "resources/inspect/local_ports.h"
 #include "resources/os/netlink.h"
+#include "resources/os/tcp_sockets.h"
 
 struct listing {
     struct arena *a;
@@ -39,31 +39,15 @@ static void on_unix_socket(const struct nlmsghdr *m, void *data)
     add_socket(l, peer != nullptr ? *peer : s->udiag_ino, s->udiag_state == TCP_LISTEN, endpoint);
 }
 
-static void on_tcp_socket(const struct nlmsghdr *m, void *data)
+static void on_tcp_socket(const struct tcp_socket *s, void *data)
 {
     struct listing *l = data;
-    const struct inet_diag_msg *s = (const void *)(m + 1);
+    uint16_t port = ntohs(s->kernel.id.idiag_dport);
+    bool is_local = IN6_ARE_ADDR_EQUAL(&s->local, &s->peer) ||
+                    (IN6_IS_ADDR_V4MAPPED(&s->peer) && s->peer.s6_addr[12] == IN_LOOPBACKNET);
 
-    if (m->nlmsg_len < NLMSG_LENGTH(sizeof *s))
-        return;
-    bool is_local = memcmp(s->id.idiag_src, s->id.idiag_dst, sizeof s->id.idiag_src) == 0 ||
-                    (s->idiag_family == AF_INET && ntohl(s->id.idiag_dst[0]) >> 24 == 127);
-
-    if (is_local && !port_is_ephemeral(ntohs(s->id.idiag_dport)))
-        add_socket(l, s->idiag_inode, false, arena_printf(l->a, "%u", ntohs(s->id.idiag_dport)));
-}
-
-static void dump(const void *fixed, size_t len,
-                 void (*on_socket)(const struct nlmsghdr *m, void *data), struct listing *l)
-{
-    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-    struct netlink_request request;
-
-    if (fd < 0)
-        return;
-    netlink_init(&request, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, fixed, len);
-    netlink_transact_on(fd, &request, on_socket, l);
-    close(fd);
+    if (is_local && !port_is_ephemeral(port))
+        add_socket(l, s->kernel.idiag_inode, false, arena_printf(l->a, "%u", port));
 }
 
 const struct local_socket *local_sockets_list(struct arena *a)
@@ -71,14 +55,15 @@ const struct local_socket *local_sockets_list(struct arena *a)
     const struct unix_diag_req of_unix = {.sdiag_family = AF_UNIX,
                                           .udiag_states = 1U << TCP_LISTEN | 1U << TCP_ESTABLISHED,
                                           .udiag_show = UDIAG_SHOW_NAME | UDIAG_SHOW_PEER};
-    struct inet_diag_req_v2 of_tcp = {.sdiag_family = AF_INET,
-                                      .sdiag_protocol = IPPROTO_TCP,
-                                      .idiag_states = 1U << TCP_ESTABLISHED};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
+    struct netlink_request request;
     struct listing l = {.a = a};
 
-    dump(&of_unix, sizeof of_unix, on_unix_socket, &l);
-    dump(&of_tcp, sizeof of_tcp, on_tcp_socket, &l);
-    of_tcp.sdiag_family = AF_INET6;
-    dump(&of_tcp, sizeof of_tcp, on_tcp_socket, &l);
+    if (fd < 0)
+        return nullptr;
+    netlink_init(&request, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, &of_unix, sizeof of_unix);
+    netlink_transact_on(fd, &request, on_unix_socket, &l);
+    close(fd);
+    tcp_sockets_walk_states(1U << TCP_ESTABLISHED, false, on_tcp_socket, &l);
     return l.first;
 }

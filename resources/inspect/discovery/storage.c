@@ -2,14 +2,18 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "resources/inspect/discovery/helper.h"
 #include "resources/inspect/places.h"
 #include "resources/schema/filesystem_kinds.h"
 
 enum { BLKID_FOUND_NOTHING = 2, ENTRIES_MAX = 1000 };
+
+struct storage {
+    const char *kind, *filesystem, *mounted_at, *used_as;
+};
 
 static bool holds_all_data(const struct subject *s, const char *mount_point)
 {
@@ -54,18 +58,6 @@ static const struct mount_entry *find_mount_of(dev_t device, struct arena *a)
     return NULL;
 }
 
-/* blkid also finds nothing on a device that it cannot read. */
-static bool is_readable(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    char byte;
-    bool has_read = fd >= 0 && read(fd, &byte, 1) == 1;
-
-    if (fd >= 0)
-        close(fd);
-    return has_read;
-}
-
 static const char *probe_device(const char *path, struct arena *a, int *ret_status)
 {
     return helper_run((const char *[]){"blkid", "--probe", "--output", "export", path, NULL}, a,
@@ -77,8 +69,11 @@ static const char *probe_filesystem(struct subject *s, const char *path)
     int status;
     const char *probed = probe_device(path, s->a, &status);
     const char *type = helper_field(probed, "TYPE", s->a);
+    char start[2];
 
-    if (!is_readable(path) || (status != 0 && status != BLKID_FOUND_NOTHING))
+    /* blkid also finds nothing on a device that it cannot read. */
+    if (file_read_prefix(path, start, sizeof start) <= 0 ||
+        (status != 0 && status != BLKID_FOUND_NOTHING))
         subject_refuse(s, "the device %s cannot be read here. Check it with `blkid --probe`", path);
     else if (helper_field(probed, "PTTYPE", s->a)[0] != '\0' && type[0] == '\0')
         subject_refuse(s, "the disk %s has a partition table. Name one of its partitions", path);
@@ -192,7 +187,8 @@ static struct storage examine_any(struct subject *s, const char *given, const st
                        given);
     /* Only the administrator knows that a directory of a container's host is the same everywhere.
      */
-    for (struct data_directory *d = s->data; s->refusal == NULL && d < s->data + s->data_count; d++)
+    for (struct data_directory *d = s->data; s->refusals.count == 0 && d < s->data + s->data_count;
+         d++)
         d->is_shared |= !d->is_in_layer && path_is_within(d->path, f->path);
     return (struct storage){.kind = "directory", .filesystem = ""};
 }
@@ -209,7 +205,7 @@ static void note_mount_points(struct subject *s)
                          d->path);
 }
 
-struct storage storage_examine(struct subject *s, const char *given, const struct value *used)
+void storage_write(struct subject *s, const char *given, const struct value *used)
 {
     struct storage storage = examine_any(s, given, used);
 
@@ -221,5 +217,9 @@ struct storage storage_examine(struct subject *s, const char *given, const struc
                            "the directory %s has other files than this guest's disks. Move the "
                            "disks to a directory of their own",
                            d->path);
-    return storage;
+    sink_kv_map(s->answer, "storage", 4);
+    sink_kv_str(s->answer, "kind", storage.kind);
+    sink_kv_str(s->answer, "filesystem", storage.filesystem);
+    sink_kv_str(s->answer, "mounted_at", storage.mounted_at);
+    sink_kv_str(s->answer, "used_as", storage.used_as);
 }

@@ -4,15 +4,8 @@
 
 #include "resources/inspect/discovery/subject.h"
 
-/* The fields of `storage` in protocol.h. */
-struct storage {
-    const char *kind, *filesystem;
-    const char *mounted_at; /* Or NULL. */
-    const char *used_as;    /* Or NULL. */
-};
-
-/* Examine a device, an NFS export or a directory. Refuses the subject if that cannot be used.
- * `used` lists the devices of the cluster's resources. */
-struct storage storage_examine(struct subject *s, const char *given, const struct value *used);
+/* Examine a device, an NFS export or a directory, and write `storage` of protocol.h. Refuses the
+ * subject if that cannot be used. `used` lists the devices of the cluster's resources. */
+void storage_write(struct subject *s, const char *given, const struct value *used);
 
 #endif

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/array.h"
 #include "base/format/sanitize.h"
 #include "base/text.h"
 #include "resources/inspect/local_ports.h"
@@ -27,6 +26,12 @@ void text_set_add(struct text_set *set, const char *text)
 {
     if (set->count < TEXT_SET_MAX && !text_set_has(set, text))
         set->items[set->count++] = text;
+}
+
+void text_set_add_all(struct text_set *set, const struct text_set *more)
+{
+    for (unsigned i = 0; i < more->count; i++)
+        text_set_add(set, more->items[i]);
 }
 
 const char *text_set_join(const struct text_set *set, struct arena *a)
@@ -51,48 +56,23 @@ void text_set_write(const struct text_set *set, const char *key, struct sink *ou
 
 const char *text_find_word(const char *text, const char *word)
 {
-    for (const char *at = text; (at = strcasestr(at, word)) != nullptr; at++)
+    for (const char *at = text; word[0] != '\0' && (at = strcasestr(at, word)) != nullptr; at++)
         if ((at == text || !isalnum((unsigned char)at[-1])) &&
             !isalnum((unsigned char)at[strlen(word)]))
             return at;
     return nullptr;
 }
 
-__attribute__((format(printf, 2, 0))) static const char *
-format_sentence(struct subject *s, const char *format, va_list arguments)
+void text_set_add_sentence(struct text_set *set, struct arena *a, const char *format, ...)
 {
     char text[SENTENCE_BYTES];
+    va_list arguments;
 
+    va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-security.VAList): it does not know the va_start of C23. */
     vsnprintf(text, sizeof text, format, arguments);
-    return sanitize_for_terminal(s->a, text, strlen(text));
-}
-
-void subject_refuse(struct subject *s, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    if (s->refusal == NULL)
-        s->refusal = format_sentence(s, format, arguments);
     va_end(arguments);
-}
-
-void subject_note(struct subject *s, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    text_set_add(&s->notes, format_sentence(s, format, arguments));
-    va_end(arguments);
-}
-
-void subject_gap(struct subject *s, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    text_set_add(&s->gaps, format_sentence(s, format, arguments));
-    va_end(arguments);
+    text_set_add(set, sanitize_for_terminal(a, text, strlen(text)));
 }
 
 void subject_gap_common_volume(struct subject *s, const char *path)
@@ -101,25 +81,6 @@ void subject_gap_common_volume(struct subject *s, const char *path)
                 "The service may keep data in its volume %s, which cannot move with it, because "
                 "other programs use that directory. Give it a directory of its own.",
                 path);
-}
-
-/* Below /var/lib, a file named like a log is often a journal, and a lock guards a store. */
-bool path_suggests_data(const char *path)
-{
-    return place_may_hold_data(path) ||
-           (place_is_state(path) && !place_is_disposable(path) &&
-            !place_is_machine_specific(path) && !place_is_runtime_interface(path));
-}
-
-bool path_is_for_scratch(const char *path)
-{
-    static const char *const places[] = {"/run",     "/tmp",     "/var/cache",
-                                         "/var/log", "/var/run", "/var/tmp"};
-
-    for (unsigned i = 0; i < COUNT(places); i++)
-        if (path_is_within(path, places[i]))
-            return true;
-    return false;
 }
 
 bool noted_port_is_loopback(const struct noted_port *p)

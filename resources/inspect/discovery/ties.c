@@ -144,25 +144,23 @@ static const char *find_tie(const struct subject *member, const struct subject *
     return tie;
 }
 
-/* Returns whether `unit` has joined. */
-static bool join_if_tied(struct subject *s, const struct subject *member, struct subject *unit)
+static void join_if_tied(struct subject *s, const struct subject *member, unsigned position)
 {
+    struct subject *unit = s->units[position];
     const char *tie = find_tie(member, unit);
 
     if (tie == nullptr)
-        return false;
+        return;
     if (unit->is_left_out) {
         subject_note(s, "%s is left out, although %s.", unit->name, tie);
-        return false;
-    }
-    if (s->unit_count == DISCOVERY_UNITS_MAX) {
+    } else if (s->unit_count == DISCOVERY_UNITS_MAX) {
         subject_refuse(s, "more than %d units belong together. Leave some out with --without",
                        DISCOVERY_UNITS_MAX);
-        return false;
+    } else {
+        unit->tie = tie;
+        s->units[position] = s->units[s->unit_count];
+        s->units[s->unit_count++] = unit;
     }
-    unit->tie = tie;
-    s->units[s->unit_count++] = unit;
-    return true;
 }
 
 /* --------------------------------------------------------------------- order */
@@ -197,17 +195,10 @@ static void add_needs(struct subject *s,
 
 void ties_join_units(struct subject *s)
 {
-    for (unsigned i = 0; i < s->unit_count; i++) {
-        const struct subject *member = s->units[i];
-        unsigned kept = 0;
-
-        if (member->is_managed || unit_is_infrastructure(member->shown, s->a))
-            continue;
-        for (unsigned b = 0; b < s->bystander_count; b++)
-            if (!join_if_tied(s, member, s->bystanders[b]))
-                s->bystanders[kept++] = s->bystanders[b];
-        s->bystander_count = kept;
-    }
+    for (unsigned i = 0; i < s->unit_count; i++)
+        for (unsigned other = s->unit_count; other < s->examined_count; other++)
+            if (!s->units[i]->is_managed && !s->units[i]->is_infrastructure)
+                join_if_tied(s, s->units[i], other);
     add_needs(s, find_order_of_systemd);
     add_needs(s, find_use_of_socket);
 }

@@ -5,8 +5,8 @@
 
 #include "resources/inspect/discovery/subject.h"
 
-/* Move each unit of `s->bystanders` that is tied to one of `s->units` there, unless the user has
- * left it out. Then set the `needs` of the units, which have no cycle. All have been examined. */
+/* Add to the service each examined unit that is tied to one of its units, unless the user has left
+ * it out. Then set the `needs` of the units, which have no cycle. */
 void ties_join_units(struct subject *s);
 
 #endif

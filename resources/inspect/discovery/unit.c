@@ -73,28 +73,13 @@ static bool is_active(const char *shown, struct arena *a)
            field_is(shown, "ActiveState", "reloading", a);
 }
 
-bool unit_is_infrastructure(const char *shown, struct arena *a)
+/* A unit such as dbus serves the machine itself, and so runs on every node. */
+static bool is_infrastructure(const char *shown, struct arena *a)
 {
     VALUE_EACH (pattern, known_list("infrastructure", a))
         if (fnmatch(pattern->str, name_of(shown, a), 0) == 0)
             return true;
     return false;
-}
-
-struct text_set unit_list_running(struct arena *a)
-{
-    struct text_set running = {};
-    const char *all = show_unit("*.service", a);
-
-    for (const char *end; all != nullptr && *all != '\0'; all = end + strspn(end, "\n")) {
-        end = strstr(all, "\n\n");
-        end = end != nullptr ? end : all + strlen(all);
-        const char *shown = arena_strndup(a, all, (size_t)(end - all));
-
-        if (field_is(shown, "SubState", "running", a) && !unit_is_infrastructure(shown, a))
-            text_set_add(&running, shown);
-    }
-    return running;
 }
 
 static bool is_target(const char *shown, struct arena *a)
@@ -116,7 +101,7 @@ static struct text_set list_running_parts(const char *shown, struct arena *a)
         const char *part = is_service(parts.items[i]) ? show_unit(parts.items[i], a) : NULL;
 
         if (is_active(part, a) && !field_is(part, "Type", "oneshot", a) &&
-            !unit_is_infrastructure(part, a))
+            !is_infrastructure(part, a))
             text_set_add(&running, part);
     }
     return running;
@@ -236,7 +221,7 @@ static void write_starters(struct subject *s, struct subject *unit)
                          id, unit->name);
     }
     text_set_add(&own, helper_field(unit->shown, "Id", s->a));
-    text_set_write(&own, "starters", &unit->details.msgpack.sink);
+    text_set_write(&own, "starters", s->answer);
 }
 
 static void note_declared_directories(struct subject *s, const char *shown)
@@ -284,21 +269,15 @@ static const char *unit_file(const struct subject *unit)
                                   : helper_field(unit->shown, "FragmentPath", unit->a);
 }
 
-static struct subject *unit_at(struct subject *s, unsigned position)
-{
-    return position < s->unit_count ? s->units[position] : s->bystanders[position - s->unit_count];
-}
-
 /* Get the output of packages.sh. */
 static const char *ask_package_manager(struct subject *s)
 {
-    const char *argv[5 + DISCOVERY_UNITS_MAX + TEXT_SET_MAX] = {"/bin/sh", "-c", packages_script,
-                                                                "packages"};
+    const char *argv[5 + COUNT(s->units)] = {"/bin/sh", "-c", packages_script, "packages"};
     int status;
 
-    for (unsigned i = 0; i < s->unit_count + s->bystander_count; i++)
-        argv[4 + i] = arena_printf(s->a, "%s:%s", unit_file(unit_at(s, i)),
-                                   helper_field(unit_at(s, i)->shown, "MainPID", s->a));
+    for (unsigned i = 0; i < s->examined_count; i++)
+        argv[4 + i] = arena_printf(s->a, "%s:%s", unit_file(s->units[i]),
+                                   helper_field(s->units[i]->shown, "MainPID", s->a));
     const char *output = helper_run(argv, s->a, &status);
 
     if (status != 0)
@@ -327,8 +306,8 @@ static void examine_units(struct subject *s)
     const char *packages = ask_package_manager(s);
     const struct local_socket *sockets = local_sockets_list(s->a);
 
-    for (unsigned i = 0; i < s->unit_count + s->bystander_count; i++) {
-        struct subject *unit = unit_at(s, i);
+    for (unsigned i = 0; i < s->examined_count; i++) {
+        struct subject *unit = s->units[i];
 
         note_package(unit, packages);
         subject_list_processes(unit, helper_field(unit->shown, "ControlGroup", s->a));
@@ -336,7 +315,7 @@ static void examine_units(struct subject *s)
         note_declared_directories(unit, unit->shown);
         processes_observe(unit, unit_data_note_used);
         processes_note_sockets(unit, sockets);
-        watch_recall(unit, value_text(s->question, "dir"));
+        watch_recall(s, unit);
         unit_data_search(unit);
     }
 }
@@ -368,6 +347,7 @@ static struct subject *unit_new(struct subject *s, const char *shown)
     unit->is_one_of_many = strchr(unit->name, '@') != NULL;
     unit->is_managed = is_in_list(s, "managed", shown, "Names");
     unit->is_left_out = is_in_list(s, "without", shown, "Names PartOf");
+    unit->is_infrastructure = is_infrastructure(shown, s->a);
     refuse_if_unmanageable(unit);
     return unit;
 }
@@ -385,8 +365,8 @@ static void add_named_unit(struct subject *s, const char *shown)
             continue;
         struct subject *unit = unit_new(s, parts.items[i]);
 
-        if (unit->refusal != nullptr)
-            subject_refuse(s, "%s", unit->refusal);
+        if (unit->refusals.count > 0)
+            subject_refuse(s, "%s", unit->refusals.items[0]);
         else if (s->unit_count == DISCOVERY_UNITS_MAX)
             subject_refuse(s, "a service can have at most %d units", DISCOVERY_UNITS_MAX);
         else
@@ -412,22 +392,35 @@ static void add_named_units(struct subject *s, const struct sighted *first)
 }
 
 /* A resolver is the machine's own, unless the user names it. */
+static void add_bystander(struct subject *s, const char *shown)
+{
+    struct subject *unit = unit_new(s, shown);
+    struct text_set later = unit_words(shown, "Before", s->a);
+
+    if (unit->refusals.count > 0 || unit->is_infrastructure ||
+        text_set_has(&later, "nss-lookup.target") ||
+        is_unit_of_service(s, helper_field(shown, "Id", s->a)))
+        return;
+    if (s->examined_count < COUNT(s->units))
+        s->units[s->examined_count++] = unit;
+    else
+        subject_gap(s,
+                    "Only %u of the running units were examined. If the service needs a unit "
+                    "that is missing here, name it too.",
+                    s->examined_count);
+}
+
 static void add_bystanders(struct subject *s)
 {
-    struct text_set running = unit_list_running(s->a);
+    s->examined_count = s->unit_count;
+    for (const char *all = show_unit("*.service", s->a), *end; all != nullptr && *all != '\0';
+         all = end + strspn(end, "\n")) {
+        end = strstr(all, "\n\n");
+        end = end != nullptr ? end : all + strlen(all);
+        const char *shown = arena_strndup(s->a, all, (size_t)(end - all));
 
-    if (running.count == TEXT_SET_MAX)
-        subject_gap(s,
-                    "Only %d of the running units were examined. If the service needs a unit "
-                    "that is missing here, name it too.",
-                    TEXT_SET_MAX);
-    for (unsigned i = 0; i < running.count; i++) {
-        struct subject *unit = unit_new(s, running.items[i]);
-        struct text_set later = unit_words(unit->shown, "Before", s->a);
-
-        if (unit->refusal == nullptr && !text_set_has(&later, "nss-lookup.target") &&
-            !is_unit_of_service(s, helper_field(unit->shown, "Id", s->a)))
-            s->bystanders[s->bystander_count++] = unit;
+        if (field_is(shown, "SubState", "running", s->a))
+            add_bystander(s, shown);
     }
 }
 
@@ -442,57 +435,46 @@ static bool serves_only_this_node(const struct subject *unit)
 /* A client may connect to its database only for a request, and by a default that no file names. */
 static void note_bystanders(struct subject *s)
 {
-    struct text_set stateful = {};
-
-    for (unsigned i = 0; i < s->bystander_count; i++) {
-        struct subject *unit = s->bystanders[i];
-
-        if (unit->data_count > 0 && serves_only_this_node(unit) && !unit->is_managed &&
-            !unit->is_left_out)
-            text_set_add(&stateful, unit->name);
-        bytes_release(&unit->pids);
-    }
-    if (stateful.count > 0)
-        subject_note(s,
-                     "These units have data and serve only this node, but the service was not "
-                     "seen to use them: %s. If it does, name them too.",
-                     text_set_join(&stateful, s->a));
-}
-
-static void describe_unit(struct subject *s, struct subject *unit)
-{
-    struct sink *properties = message_begin_map(&unit->properties);
-    struct sink *details = message_begin_map(&unit->details);
-    const char *flags = strstr(helper_field(unit->shown, "ExecStartEx", s->a), " ; flags=");
-
-    sink_kv_str(properties, "ServiceName", unit->name);
-    if (field_is(unit->shown, "RemainAfterExit", "yes", s->a))
-        sink_kv_str(properties, "TerminateBudget", STOP_COMMAND_BUDGET);
-    sink_kv_str(details, "package", unit->package);
-    sink_kv_str(details, "tie", unit->tie);
-    sink_kv_bool(details, "refuses_host_name",
-                 flags != nullptr && (strstr(flags, "privileged") != nullptr ||
-                                      strstr(flags, "no-setuid") != nullptr));
-    sink_kv_bool(details, "managed", unit->is_managed);
-    text_set_write(&unit->needs, "needs", details);
-    if (unit->is_managed)
-        return;
-    write_starters(s, unit);
-    note_sockets(unit);
+    for (struct subject **unit = s->units + s->unit_count; unit < s->units + s->examined_count;
+         unit++)
+        if ((*unit)->data_count > 0 && serves_only_this_node(*unit) && !(*unit)->is_managed &&
+            !(*unit)->is_left_out)
+            subject_note(s,
+                         "%s has data and serves only this node, but the service was not seen to "
+                         "use it. If it does, name that unit too.",
+                         (*unit)->name);
 }
 
 void systemd_unit_describe(struct subject *s, const struct sighted *found)
 {
     add_named_units(s, found);
-    if (s->refusal != NULL)
+    if (s->refusals.count > 0)
         return;
     add_bystanders(s);
     examine_units(s);
     ties_join_units(s);
     unit_data_merge(s);
     note_bystanders(s);
-    message_release(&s->properties);
-    message_release(&s->details);
-    for (unsigned i = 0; i < s->unit_count; i++)
-        describe_unit(s, s->units[i]);
+}
+
+void unit_write(struct subject *s, struct subject *unit)
+{
+    const char *flags = strstr(helper_field(unit->shown, "ExecStartEx", s->a), " ; flags=");
+
+    sink_kv_map_begin(s->answer, "properties");
+    sink_kv_str(s->answer, "ServiceName", unit->name);
+    if (field_is(unit->shown, "RemainAfterExit", "yes", s->a))
+        sink_kv_str(s->answer, "TerminateBudget", STOP_COMMAND_BUDGET);
+    sink_end(s->answer);
+    sink_kv_str(s->answer, "package", unit->package);
+    sink_kv_str(s->answer, "tie", unit->tie);
+    sink_kv_bool(s->answer, "refuses_host_name",
+                 flags != nullptr && (strstr(flags, "privileged") != nullptr ||
+                                      strstr(flags, "no-setuid") != nullptr));
+    sink_kv_bool(s->answer, "managed", unit->is_managed);
+    text_set_write(&unit->needs, "needs", s->answer);
+    if (unit->is_managed)
+        return;
+    write_starters(s, unit);
+    note_sockets(unit);
 }

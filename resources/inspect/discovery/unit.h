@@ -4,11 +4,9 @@
 
 #include "resources/inspect/discovery/subject.h"
 
-/* Get the `shown` of each service that runs, except for the machine's infrastructure. */
-struct text_set unit_list_running(struct arena *a);
-/* Return whether a unit such as dbus serves the machine itself, and so runs on every node. */
-bool unit_is_infrastructure(const char *shown, struct arena *a);
 /* Get the words of the properties `keys`, which are separated by spaces. */
 struct text_set unit_words(const char *shown, const char *keys, struct arena *a);
+/* Write `properties` and the other fields that each unit has in the answer (protocol.h). */
+void unit_write(struct subject *s, struct subject *unit);
 
 #endif

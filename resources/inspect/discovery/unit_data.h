@@ -14,8 +14,8 @@
 void unit_data_note_used(struct subject *s, const struct process_path *p);
 /* Note a directory that the unit has in `setting`, such as StateDirectory. */
 void unit_data_note_declared(struct subject *s, const char *setting, const char *path);
-/* Note a directory or file to which the unit was seen to write data. */
-void unit_data_note_written(struct subject *s, const char *path);
+/* Note a directory or file to which the unit writes data. */
+void unit_data_note_written(struct subject *s, const struct found_path *f, const char *reason);
 /* Read the unit's configuration, and add the weaker evidence, after the functions above. */
 void unit_data_search(struct subject *s);
 /* Give the whole service the data of all its units, once these are known. */

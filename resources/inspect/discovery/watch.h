@@ -8,13 +8,12 @@
 
 #include "resources/inspect/discovery/subject.h"
 
-/* Watch until watch_finish() is called for the same `service`. `dir` is DATA/observed. */
-void watch_run(const char *dir, const char *service, struct arena *a);
-/* End the watch for `service`, if there is one, and wait until it has recorded all. */
-void watch_finish(const char *dir, const char *service, struct arena *a);
-/* Wait until the watch for `service` has begun. Returns false if it does not. */
-bool watch_await(const char *dir, const char *service, struct arena *a);
+/* Start to watch the examined units, and return whether the watch has begun. It ends after the
+ * question's `watch_ms`, with the daemon, or by watch_finish() for the same `service`. */
+bool watch_start(struct subject *s);
+/* End the watch for the question's `service`, if there is one, and wait for its last records. */
+void watch_finish(const struct subject *s);
 /* Add to the data and the connections of `unit` what has been seen of it. */
-void watch_recall(struct subject *unit, const char *dir);
+void watch_recall(const struct subject *s, struct subject *unit);
 
 #endif

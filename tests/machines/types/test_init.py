@@ -268,6 +268,44 @@ def test_a_write_for_a_request_is_seen(hosts: list[Host]) -> None:
     wait_for(lambda: not n1.succeeds("pgrep -f 'monitor [d]iscover'"), "the watcher stops", 60)
 
 
+def test_the_homes_that_a_service_may_serve_are_asked_about(hosts: list[Host]) -> None:
+    n1 = hosts[0]
+    n1.sh("useradd --create-home carol; useradd --create-home dave; echo 42 >/home/carol/upload")
+    logs_in = web("import ctypes; ctypes.CDLL('libpam.so.0')")
+    run_unit([n1], "gate", 8086, logs_in, "StateDirectory=gate")
+    run_unit([n1], "booth", 8087, logs_in, "StateDirectory=booth\nDynamicUser=yes")
+    run_unit([n1], "plain", 8088, web(), "StateDirectory=plain")
+    answers = "--data /shared --address none"
+    asked = refusal(n1, f"gate {answers}")
+    assert "give --directories" in asked and "/home/carol" in asked and "/home/dave" not in asked
+    for unit in "booth", "plain":
+        assert "did not write while it was watched" in init(n1, f"{unit} {answers}").said
+    assert init(n1, f"gate {NO_ANSWERS}").data() == ["/var/lib/gate"]
+    assert init(n1, f"gate {NO_ANSWERS} --directories none").data() == []
+
+    user, terminal = pty.openpty()
+    os.write(user, b"/var/lib/gate,/home/carol\n")
+    definition, _ = start_in_terminal(n1, terminal, f"gate {answers} --watch 0").communicate(
+        timeout=300)
+    os.close(user)
+    os.close(terminal)
+    assert 'Directory = "/home/carol"' in definition
+    n1.sh("systemctl stop gate booth plain")
+
+
+def test_a_directory_that_another_program_writes_to_is_no_guess(hosts: list[Host]) -> None:
+    n1 = hosts[0]
+    n1.sh("mkdir /srv/theirs")
+    n1.write("/etc/guest.conf", "pages = /srv/theirs\n")
+    run_unit([n1], "guest", 8089, web(), "Environment=CONFIG=/etc/guest.conf")
+    assert init(n1, f"guest {NO_ANSWERS}").data() == ["/srv/theirs"]
+    n1.sh("systemd-run --unit syslog-theirs -p StandardOutput=file:/srv/theirs/db -p Type=exec "
+          "sleep infinity")
+    proposed = init(n1, f"guest {NO_ANSWERS}")
+    assert proposed.data() == [] and proposed.says("keeps data there: /srv/theirs")
+    n1.sh("systemctl stop guest syslog-theirs")
+
+
 def test_what_the_data_needs_on_other_nodes_is_said(hosts: list[Host]) -> None:
     n1, n2, n3 = hosts
     n1.sh("""groupadd --system --gid 871 wiki; useradd --system --uid 870 --gid wiki wiki
