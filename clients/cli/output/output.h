@@ -21,7 +21,8 @@ const char *text_fit(struct arena *a, const char *s, unsigned width);
 /* Get the local time, "2026-01-31 12:00:00.123". */
 const char *text_time(struct arena *a, uint64_t stamp_ms);
 
-/* Like text_state(); "was Online" if the state is `outdated`, as without a majority. */
+/* Like text_state(); "was Online" if the state is `outdated`, as without a majority. A group
+ * whose primary cannot commit is "Stalled". */
 const char *text_state_as_known(struct arena *a, const struct value *v, const char *key,
                                 bool outdated);
 /* Get how long ago the time stamp `since_ms` in `v` is: "12 s ago"; "-" if there is none. */

@@ -27,8 +27,8 @@ static struct {
     uint64_t position;      /* The end of this copy's WAL. */
     uint64_t distrusted_ms; /* Until then, a stream does not show that the primary is reached. */
     uint64_t stepped_ms, observed_ms;
-    /* The time in which no commit was possible, less the later time in which one was. So the rare
-     * commits that get through a bad link do not start the count again. */
+    /* The time in which no commit was possible, less half of the later time in which one was. So
+     * the rare commits that get through a bad link do not start the count again. */
     uint64_t blocked_ms;
 } cutoff;
 
@@ -94,7 +94,7 @@ void cutoff_reconcile(struct instance *in)
     else if (rules_primary_is_cut_off(v))
         cutoff.blocked_ms += round_ms;
     else
-        cutoff.blocked_ms -= MIN(round_ms, cutoff.blocked_ms);
+        cutoff.blocked_ms -= MIN(round_ms / 2, cutoff.blocked_ms);
     if (cutoff.blocked_ms <= instance_get_numeric_property(in, "HangTimeout") ||
         !v->copies[v->self].has_score)
         return;

@@ -102,21 +102,30 @@ def test_a_primary_whose_disk_hangs_is_replaced_and_follows_after_the_thaw(db: D
         wait_for_successor(db, primary)
         assert not has_address(primary) and primary.name not in db.attributes("master")
         assert primary.ask("resource", "show", f"server@{primary.name}")["obstacle"]
-        print(db.longest_gap(begin))
         assert db.longest_gap(begin) < bound(HANG_S + 10)
     assert db.whole()[0] is not primary
 
 
 @long
+def test_a_primary_is_replaced_although_its_driver_hangs_on_the_same_disk(db: Database) -> None:
+    primary = promote_first_node(db)[0]
+    driver = min(map(int, primary.pids("drivers/postgresql serve")))
+    primary.sh(f"kill -STOP {driver}")
+    db.set("Settings=work_mem=6MB")
+    time.sleep(2)  # The driver's next round is due to write that setting.
+    with frozen(primary):
+        primary.sh(f"kill -CONT {driver}")
+        wait_for_successor(db, primary)
+
+
+@long
 def test_a_move_does_not_wait_for_a_disk_that_hangs(db: Database) -> None:
     primary, _, target = promote_first_node(db)
-    begin = time.monotonic()
     with frozen(primary):
         moved = target.machine.try_run("holdfast", "group", "move", "db", "--to", target.name,
                                        "--wait", "--timeout", str(PATIENCE_S))
         assert "had to be killed" in moved.stderr
         wait_for_successor(db, primary)
-        print(moved.stderr, db.longest_gap(begin))
         assert db.primary() is target
 
 
@@ -131,6 +140,7 @@ def test_a_hanging_primary_is_awaited_if_only_it_has_some_commits(db: Database, 
             wait_for(lambda: db.record().get("asynchronous"), "commits do not wait", PATIENCE_S)
         db.goes_on()
         with frozen(primary):
+            wait_for(lambda: state_of_group(standbys[0]) == "Stalled", "it is shown", PATIENCE_S)
             wait_for(lambda: not has_address(primary), "the floating IP leaves", PATIENCE_S)
             db.says(standbys[0], "no running copy is known to have every acknowledged commit")
             assert_safe(db.primary() is primary, "a copy that lacks commits was promoted")
@@ -174,8 +184,7 @@ def test_a_primary_that_loses_half_of_its_packets_is_replaced() -> None:
 
 @long
 def test_a_busy_primary_is_left_alone() -> None:
-    """Each round has a checkpoint, and a lock that stops all writers for longer than HangTimeout.
-    """
+    """Each round has a checkpoint, and a lock that stops all writers for over HangTimeout."""
     with database(3, "Settings=max_wal_size=64MB", "Settings=checkpoint_timeout=30s") as db:
         nodes = db.whole()
         primary, client = nodes[:2]
@@ -183,7 +192,7 @@ def test_a_busy_primary_is_left_alone() -> None:
         as_postgres(client, f"pgbench -h {ADDRESS} -i -q -s 4")
         load = db.outside.submit(subprocess.run, [
             f"{PROGRAMS}/pgbench", "-h", ADDRESS, "-U", "postgres", "-c", "32", "-j", "4",
-            "-T", str(BUSY_S)], capture_output=True, text=True)
+            "-T", str(BUSY_S), "postgres"], capture_output=True, text=True)
         while not load.done():
             with contextlib.suppress(TimeoutError):
                 load.result(15)

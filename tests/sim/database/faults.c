@@ -10,7 +10,7 @@ static unsigned kinds;        /* A bit for each fault of this history. */
 static unsigned restlessness; /* How often in a thousand a change is followed by a fault. */
 static uint64_t pause_ms, next_ms, calm_ms;
 static bool is_next_primary_doomed;
-static uint64_t doom_ms;
+static uint64_t doom_ms, hang_ms;
 
 static uint64_t a_while(void)
 {
@@ -109,16 +109,18 @@ static void isolate_for_long(struct node *n)
         n->cut_ms[other->id] = until_ms;
     if (chance(500))
         n->writes_lag_ms = n->replica_lags_ms = until_ms;
+    if (chance(500)) /* Most other faults would come before the verdict. */
+        calm_ms = until_ms;
 }
 
-static void hang_disk(struct node *n)
+/* The primary's disk hangs in a moment. Its standbys may lack the commits of that moment. */
+static void doom_disk(struct node *n)
 {
-    if (n->promotion != PROMOTION_ONLINE || !n->server.is_primary || n->server.exit_ms != 0 ||
-        world.record.timeline != n->data.timeline)
-        return;
-    n->server.disk_hangs_ms = a_while() + (chance(800) ? HANG_MS : 0);
-    if (chance(500)) /* The standbys do not catch up meanwhile. */
+    hang_ms = world.now_ms + between(1, 500);
+    if (chance(500))
         isolate_for_long(n);
+    else if (chance(500))
+        calm_ms = hang_ms + HANG_MS;
 }
 
 static void crash_backend(struct node *n)
@@ -282,7 +284,7 @@ static const struct fault {
     {"switchover to a doomed node", doom_next_primary, 400, 1000},
     {"mode changes", change_mode, 150, 0},
     {"long isolation", isolate_for_long, 100, 1000},
-    {"disk hangs", hang_disk, 150, 1000},
+    {"disk may hang", doom_disk, 150, 1000},
 };
 
 /* ----------------------------------------------------------------- choosing */
@@ -329,6 +331,20 @@ static void strike_doomed_primary(void)
     cut_power(&world.nodes[world.record.primary]);
 }
 
+static void hang_doomed_disk(void)
+{
+    if (!is_due(hang_ms))
+        return;
+    struct node *n = cluster_promoted();
+
+    hang_ms = 0;
+    if (n == NULL || n->promotion != PROMOTION_ONLINE || !n->server.is_primary ||
+        n->server.exit_ms != 0 || world.record.timeline != n->data.timeline)
+        return;
+    trace(n, "the disk hangs");
+    n->server.disk_hangs_ms = a_while() + (chance(800) ? HANG_MS : 0);
+}
+
 /* After a forced recovery, the operator chooses any copy that has data. */
 static void act_as_operator(void)
 {
@@ -347,6 +363,7 @@ void faults_tick(void)
     EACH_NODE (n)
         tend_machine(n);
     strike_doomed_primary();
+    hang_doomed_disk();
     act_as_operator();
     if (world.is_healed || lasts(next_ms) || lasts(calm_ms))
         return;
