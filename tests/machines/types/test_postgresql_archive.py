@@ -2,8 +2,8 @@
 archive command is that of PostgreSQL's manual, which refuses a file that the archive has."""
 import pytest
 from hosts import wait_for
-from replicated.archives import (ARCHIVE, ARCHIVING, RESTORE, archive_all, archive_away, archiving,
-                                 assert_restore_has_all, fill_segments, prepare_recovery)
+from replicated.archives import (ARCHIVE, ARCHIVING, CP, RESTORE, archive_all, archive_away,
+                                 archiving, assert_restore_has_all, fill_segments, prepare_recovery)
 from replicated.database import (DATA, PATIENCE_S, PROGRAMS, as_postgres, offline, online,
                                  outdate, power_on, replaced)
 
@@ -93,6 +93,24 @@ def test_a_file_that_is_archived_already_holds_up_no_other(db, can_restore):
     assert_restore_has_all(db)
     power_on(lost)
     db.whole()
+
+
+@long
+def test_a_second_destination_that_is_away_during_a_switchover_gets_each_file():
+    """The command fails, although restore_command finds the file in the first destination."""
+    first = "/shared/backups"
+    tool = CP._replace(settings=[
+        "archive_mode=on", f"restore_command=cp {first}/%f %p",
+        f"archive_command=cp %p {first}/%f && cp %p {ARCHIVE}/%f"])
+    with archiving(2, tool) as db:
+        _, target = db.whole()
+        with archive_away(db):
+            fill_segments(db, 3)
+            db.switch_over(target)
+            wait_for(lambda: db.log(target), "each file is tried again", PATIENCE_S,
+                     until=lambda log: log.count("archive_command has failed for") >= 9
+                     or "which the archive may have lacked" in log)
+        assert_restore_has_all(db)
 
 
 @long

@@ -64,10 +64,9 @@ static bool next_missing(const struct directory *d, unsigned *cursor, struct nee
                               timeline == world.records[d->wal[index - 1]].timeline))
             continue;
         const struct file_name name = {timeline, is_segment ? index / SEGMENT_RECORDS : 0};
-        const struct inode *archived = repository_peek(name);
 
         *ret = (struct needed){name, wal_contents(d, name), record, fate};
-        fate->is_archived = archived != NULL && contents_equal(archived->contents, ret->contents);
+        fate->is_archived = repository_has_everywhere(name, ret->contents);
         if (!fate->is_archived)
             return true;
     }
@@ -83,12 +82,18 @@ static unsigned holders_of(const struct needed *file)
     return nodes;
 }
 
+static bool name_is_taken(const struct needed *file)
+{
+    const struct inode *archived = repository_peek(file->name);
+
+    return archived != nullptr && !contents_equal(archived->contents, file->contents);
+}
+
 static bool stands(const struct needed *file, bool is_breach)
 {
     is_breach = is_unexcused(EXCUSE_ARCHIVE_GAP, is_breach, file->fate->is_given_up);
-    is_breach = is_unexcused(
-        EXCUSE_OTHER_HISTORY, is_breach,
-        was_forced && (file->fate->was_abandoned || repository_peek(file->name) != NULL));
+    is_breach = is_unexcused(EXCUSE_OTHER_HISTORY, is_breach,
+                             was_forced && (file->fate->was_abandoned || name_is_taken(file)));
     return is_unexcused(EXCUSE_LOST_WAL, is_breach, file->fate->is_destroyed);
 }
 
@@ -212,7 +217,7 @@ bool oracle_archive_is_blocked(void)
     struct needed file;
 
     for (unsigned cursor = 0; was_forced && next_missing(history(), &cursor, &file);)
-        if (repository_peek(file.name) != NULL)
+        if (name_is_taken(&file))
             return excuse(EXCUSE_OTHER_HISTORY, true);
     return false;
 }
@@ -230,12 +235,8 @@ static bool is_left_to_operator(void)
 static bool has_archived_file(struct files *spool)
 {
     EACH_FILE(f, spool)
-    {
-        const struct inode *archived = repository_peek(f->name);
-
-        if (archived != NULL && contents_equal(archived->contents, f->inode->contents))
-            return true;
-    }
+    if (repository_has_everywhere(f->name, f->inode->contents))
+        return true;
     return false;
 }
 

@@ -1,5 +1,9 @@
 /* The archive's repository, which is away at times, the archiver of a primary, and the operator who
- * decides when the disks fill. */
+ * decides when the disks fill.
+ *
+ * In each third history the command has two destinations, and most outages hit only the second. The
+ * command then stores its file in the first, where restore_command finds it, and fails. Such a file
+ * has STATUS_READY, and one that is in all destinations has STATUS_DONE. */
 #include "base/memory.h"
 #include "tests/sim/database/wal.h"
 
@@ -8,7 +12,8 @@
 enum { PATIENCE_MS = 200000 };
 
 static struct files archived;
-static bool is_away;
+static bool is_away, has_two_destinations;
+static unsigned outage_count;
 static uint64_t change_ms, faulty_ms;
 static unsigned readiness; /* How often in a thousand ticks the operator answers a question. */
 
@@ -18,6 +23,7 @@ void repository_choose(void)
 
     world.has_restore_command = chance(600);
     world.refuses_duplicates = chance(500);
+    has_two_destinations = world.seed % 3 == 1;
     world.load = (unsigned)between(10, 60);
     readiness = chance(300) ? (unsigned)between(1, 5) : 0;
     change_ms = world.now_ms + between(2000, 20000);
@@ -27,7 +33,8 @@ void repository_choose(void)
         disk_of(n)->fills_to_the_brim = chance(300);
         trace(n, "the disk holds %u segments", disk_of(n)->capacity);
     }
-    trace(NULL, "archive_command %s duplicates, and there is %s restore_command",
+    trace(NULL, "archive_command has %s and %s duplicates, and there is %s restore_command",
+          has_two_destinations ? "two destinations" : "one destination",
           world.refuses_duplicates ? "refuses" : "compares",
           world.has_restore_command ? "a" : "no");
 }
@@ -40,14 +47,23 @@ static void act_as_operator(void)
     }
 }
 
+static bool first_is_away(void)
+{
+    return is_away && (!has_two_destinations || outage_count % 3 == 0);
+}
+
 void repository_tick(void)
 {
     if (!world.has_archive)
         return;
     if (world.is_healed ? is_away : is_due(change_ms)) {
         is_away = !is_away;
+        outage_count += is_away;
         change_ms = world.now_ms + between(500, is_away && chance(700) ? 150000 : 15000);
-        trace(NULL, "the repository is %s", is_away ? "away" : "back");
+        trace(NULL, "the repository is %s",
+              first_is_away() ? "away"
+              : is_away       ? "half away"
+                              : "back");
     }
     if (!world.is_healed)
         faulty_ms = world.now_ms;
@@ -65,23 +81,36 @@ const struct inode *repository_peek(struct file_name name)
     return files_open(&archived, name);
 }
 
+bool repository_has_everywhere(struct file_name name, struct contents contents)
+{
+    const struct file *f = files_find(&archived, name);
+
+    return f != nullptr && f->status == STATUS_DONE && contents_equal(f->inode->contents, contents);
+}
+
 const struct inode *repository_fetch(struct file_name name)
 {
-    return is_away || !world.has_restore_command ? NULL : repository_peek(name);
+    return first_is_away() || !world.has_restore_command ? NULL : repository_peek(name);
 }
 
 bool repository_store(const struct node *n, struct file_name name, struct contents contents,
                       bool is_driver)
 {
-    const struct inode *former = is_away ? NULL : repository_peek(name);
+    struct file *f = files_find(&archived, name);
 
-    if (is_away || former != NULL)
-        return !is_away && !world.refuses_duplicates && contents_equal(former->contents, contents);
-    trace(n, "the archive gets %s from the %s", file_name_text(name),
-          is_driver ? "driver" : "server");
-    oracle_on_archiving(n, name, contents, is_driver);
-    files_link(&archived, name, xcalloc(1, sizeof(struct inode)))->inode->contents = contents;
-    return true;
+    if (first_is_away() || (f != nullptr && !contents_equal(f->inode->contents, contents)))
+        return false;
+    if (f != nullptr && f->status == STATUS_DONE)
+        return !is_away && !world.refuses_duplicates;
+    if (f == nullptr) {
+        trace(n, "the archive gets %s from the %s", file_name_text(name),
+              is_driver ? "driver" : "server");
+        oracle_on_archiving(n, name, contents, is_driver);
+        f = files_link(&archived, name, xcalloc(1, sizeof(struct inode)));
+        f->inode->contents = contents;
+    }
+    f->status = is_away ? STATUS_READY : STATUS_DONE;
+    return !is_away;
 }
 
 /* History files come first. */
@@ -99,7 +128,7 @@ void repository_run_archiver(struct node *n)
     struct files *pg_wal = &disk_of(n)->pg_wal;
     struct file *first = NULL;
 
-    if (!world.has_archive || is_away || n->role.wal.holds_archive ||
+    if (!world.has_archive || first_is_away() || n->role.wal.holds_archive ||
         n->server.session.role.wal.holds_archive || !chance(100))
         return;
     EACH_FILE(f, pg_wal)

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "base/memory.h"
+#include "resources/types/postgresql/backups/archive_push.h"
 #include "tests/sim/database/wal.h"
 
 /* ---------------------------------------------------------------- the shell */
@@ -42,17 +43,17 @@ static void start_shell(struct instance *in, struct program *p, const char *cons
     world.current->driver.tools_lineage = in->view.record.lineage;
 }
 
-/* A file that archive_command refuses counts if restore_command returns the same. */
-static bool finish_shell(const struct node *n, const struct program *p)
+static bool finish_shell(const struct node *n, struct program *p)
 {
+    if (p->archive_command != NULL && p->input != NULL &&
+        repository_store(n, named_file(p->archive_command, 2), p->input->contents, true))
+        return true;
     const struct inode *fetched =
         p->restore_command != NULL ? repository_fetch(named_file(p->restore_command, 1)) : NULL;
 
-    if (p->archive_command == NULL)
-        return fetched != NULL;
-    return p->input != NULL &&
-           (repository_store(n, named_file(p->archive_command, 2), p->input->contents, true) ||
-            (fetched != NULL && contents_equal(fetched->contents, p->input->contents)));
+    p->has_fetched_input = fetched != nullptr && p->input != nullptr &&
+                           contents_equal(fetched->contents, p->input->contents);
+    return p->archive_command == NULL && fetched != NULL;
 }
 
 static bool is_shell(const struct program *p)
@@ -172,7 +173,7 @@ bool tool_exited(struct instance *in, struct tool *t, struct tool_result *ret)
 {
     const struct program *p = find_program(t->child.pid);
 
-    *ret = (struct tool_result){.output = ""};
+    *ret = (struct tool_result){.output = p->has_fetched_input ? ARCHIVE_RETURNS_THE_SAME : ""};
     if (is_shell(p) ? !p->has_ended : lasts(p->end_ms))
         return false;
     ret->has_succeeded = !p->has_failed && (p->has_ended || finish(world.current, p));

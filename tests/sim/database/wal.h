@@ -54,8 +54,10 @@ bool repository_store(const struct node *n, struct file_name name, struct conten
                       bool is_driver);
 /* Run restore_command. Returns NULL if it fails. */
 const struct inode *repository_fetch(struct file_name name);
-/* Look at a file of the archive, even while that is away; NULL: there is none. */
+/* Look at a file of the first destination, even while that is away; NULL: there is none. */
 const struct inode *repository_peek(struct file_name name);
+/* Return whether each destination has the file, with these contents. */
+bool repository_has_everywhere(struct file_name name, struct contents contents);
 /* Let a primary's archiver take its next file. */
 void repository_run_archiver(struct node *n);
 

@@ -134,6 +134,7 @@ struct program {
     /* Of a shell: the commands that it runs; NULL: none. */
     const char *archive_command, *restore_command;
     const struct inode *input;
+    bool has_fetched_input; /* After a failure, restore_command has returned the same file. */
 };
 
 struct node {

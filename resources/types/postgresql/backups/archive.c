@@ -41,6 +41,10 @@ static const char settings_query[] =
     "pg_size_bytes(current_setting('wal_segment_size')) AS segment_bytes "
     "FROM pg_settings WHERE name = 'archive_mode'";
 
+/* Give the archiver a file, also in a database to which nobody writes. */
+static const char switch_query[] =
+    "SELECT pg_create_restore_point('holdfast tries archive_command'), pg_switch_wal()";
+
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
     /* The server's settings at the last look. With `is_always`, each standby archives for itself.
@@ -204,8 +208,14 @@ static void keep_ledger(struct instance *in, struct ledger *l, uint64_t position
                                  .since = in->database.timeline,
                                  .timeline = in->database.timeline};
 
+    uint64_t former_next = archive.progress.next;
+
     archive.progress =
         archive.is_on ? archiver_read_progress(in, &fresh) : (struct archiver_progress){0};
+    if (former_next != 0 && archive.progress.next > former_next)
+        archive_push_note_success();
+    else if (archive.progress.waiting == 0 && archive_push_awaits_success())
+        server_query(in, switch_query);
     archiver_offer_skipped_segments(in, &archive.progress);
     const char *given = settings_given_value(in, "archive_mode");
 
@@ -661,7 +671,7 @@ void archive_pause(struct instance *in)
     free(archive.command);
     archive.command = NULL;
     archive.are_known = false;
-    archive.looked_ms = archive.position = archive.checkpointed = 0;
+    archive.looked_ms = archive.position = archive.checkpointed = archive.progress.next = 0;
     if (l.system == 0 || !was_primary || (l.count == 0 && waiting == 0))
         archive.whole_ms = clock_boot_ms();
     const char *text = describe_kept_files(in, &l, waiting);

@@ -20,6 +20,7 @@ enum {
     AGAIN_MS = 2000,
     AGAIN_MS_MAX = 30000,
     FAILURES_IN_A_ROW = 3, /* Then the archive is away, rather than refusing a single file. */
+    REFUSALS_NEEDED = 2,   /* One could come from an outage that has begun just then. */
 };
 
 /* The arguments are the data directory, the archive command for the link in STAGE, that for the
@@ -34,8 +35,7 @@ enum {
  * spool is lent to pg_wal, marked as archived so that the server leaves it alone. A link that a
  * kill leaves behind goes at the next checkpoint.
  *
- * Many archive commands refuse a file that is there already. If the archive returns the same bytes,
- * that is as good as a success. */
+ * After a failure, the script says whether the archive returns the same bytes. */
 static const char script[] =
     "cd \"$1\" || exit; export PGBACKREST_ARCHIVE_ASYNC=n; rm -rf " STAGE "; command=$2; "
     "{ mkdir " STAGE " " STAGE "/archive_status && ln \"$5\" " STAGE
@@ -43,9 +43,10 @@ static const char script[] =
     "lent= mark=pg_wal/archive_status/${6##*/}.done; "
     "[ -n \"$6\" ] && [ ! -e \"$6\" ] && { touch $mark && lent=\"$6 $mark\" && ln \"$5\" $6; } "
     "2>/dev/null; "
-    "sh -c \"$command\" || "
-    "{ [ -n \"$4\" ] && rm -f " FETCHED " && sh -c \"$4\" && cmp -s " FETCHED " \"$5\"; }; "
-    "status=$?; rm -rf " STAGE " " FETCHED " $lent; exit $status";
+    "sh -c \"$command\"; status=$?; "
+    "[ $status != 0 ] && [ -n \"$4\" ] && rm -f " FETCHED " && sh -c \"$4\" && "
+    "cmp -s " FETCHED " \"$5\" && echo " ARCHIVE_RETURNS_THE_SAME "; "
+    "rm -rf " STAGE " " FETCHED " $lent; exit $status";
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
@@ -59,6 +60,11 @@ static struct {
     unsigned failures; /* In a row. */
     uint64_t since_ms; /* When the command or the rest began. */
     uint64_t again_ms;
+    /* The file that the command may be refusing as a duplicate; zeroed: there is none. */
+    struct wal_range doubted;
+    unsigned refusals; /* Of `doubted`, each just after the command had archived another file. */
+    bool has_worked;   /* The command has archived a file since the last run here began. */
+    bool is_trial;     /* `has_worked` was set when the present run began. */
 } push;
 
 const char *command_escape(struct instance *in, const char *text)
@@ -132,6 +138,8 @@ static void begin_command(struct instance *in, const struct ledger *l, const cha
     push.place = file->place;
     snprintf(push.name, sizeof push.name, "%s", file->name);
     push.since_ms = clock_boot_ms();
+    push.is_trial = push.has_worked;
+    push.has_worked = false;
     const char *name = file_name(in, l);
     const char *usual = instance_text(in, "pg_wal/%s", name);
     const char *path = file->place == WAL_SPOOL ? wal_files_path(in, WAL_SPOOL, file->name) : usual;
@@ -159,6 +167,22 @@ static void begin_rest(void)
     push.again_ms = MIN(MAX(2 * push.again_ms, AGAIN_MS), AGAIN_MS_MAX);
 }
 
+/* Note the end of a run, and return whether the command is now shown to refuse just this file. */
+static bool is_refused_as_duplicate(bool returns_the_same)
+{
+    if (push.doubted.end == 0 && returns_the_same) {
+        push.doubted = push.file;
+        push.refusals = 0;
+        return false;
+    }
+    if (wal_range_compare(push.file, push.doubted) != 0)
+        return false;
+    if (!returns_the_same)
+        push.doubted = (struct wal_range){0};
+    push.refusals += push.is_trial;
+    return returns_the_same && push.refusals >= REFUSALS_NEEDED;
+}
+
 static void poll_command(struct instance *in, const struct ledger *l)
 {
     struct tool_result result;
@@ -169,12 +193,24 @@ static void poll_command(struct instance *in, const struct ledger *l)
         tool_kill(&push.tool);
         result.output = "it has timed out";
     }
+    const char *same = strstr(result.output, ARCHIVE_RETURNS_THE_SAME);
+    bool is_duplicate = is_refused_as_duplicate(same != nullptr);
+
+    if (same != nullptr)
+        result.output = arena_strndup(&in->arena, result.output, (size_t)(same - result.output));
+    push.has_worked = result.has_succeeded;
     /* The server renames a file before it overwrites it, and does neither to one in the spool. */
-    push.is_archived = result.has_succeeded && !file_is_spoiled(in, l);
+    push.is_archived = (result.has_succeeded || is_duplicate) && !file_is_spoiled(in, l);
+    if (result.has_succeeded && !push.is_archived) { /* Only the bytes are left to compare. */
+        push.doubted = push.file;
+        push.refusals = REFUSALS_NEEDED;
+    }
     push.failures = push.is_archived ? 0 : push.failures + 1;
     if (!push.is_archived && push.failures % FAILURES_IN_A_ROW == 0)
         begin_rest();
-    if (push.is_archived)
+    if (is_duplicate)
+        driver_log("archive_command refuses only %s, which the archive has", file_name(in, l));
+    else if (push.is_archived)
         driver_log("archived %s, which the archive may have lacked", file_name(in, l));
     else
         driver_log("archive_command has failed for %s, which the archive may lack: %s",
@@ -194,10 +230,17 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
     const struct wal_files files = spool_list_owed(in, l, position);
     const struct wal_file *next = files.items, *end = files.items + files.count;
 
-    while (next < end && wal_range_compare(next->range, push.file) <= 0)
+    if (!ledger_owes(l, push.doubted.timeline, push.doubted.first))
+        push.doubted = (struct wal_range){0};
+    bool retries = push.has_worked && push.doubted.end != 0;
+
+    while (next < end && (retries ? wal_range_compare(next->range, push.doubted) < 0
+                                  : wal_range_compare(next->range, push.file) <= 0))
         next++;
+    if (retries && (next == end || wal_range_compare(next->range, push.doubted) != 0))
+        push.doubted = (struct wal_range){0}; /* This copy has lost the file. */
     push.has_work = files.count > 0 || push.is_archived;
-    push.rests &= elapsed_ms(push.since_ms) < push.again_ms;
+    push.rests &= !retries && elapsed_ms(push.since_ms) < push.again_ms;
     if (push.tool.is_pending || push.is_archived) {
         in->is_busy |= push.failures == 0 && elapsed_ms(push.since_ms) < BUSY_MS;
     } else if (files.count == 0) {
@@ -211,6 +254,16 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
         in->is_busy |= push.failures == 0;
     }
     return files.count;
+}
+
+void archive_push_note_success(void)
+{
+    push.has_worked = true;
+}
+
+bool archive_push_awaits_success(void)
+{
+    return push.doubted.end != 0 && !push.has_worked && !archive_push_is_running();
 }
 
 void archive_push_confirm(void)
