@@ -201,14 +201,6 @@ static void read_server_log(char tail[PROGRAM_TAIL_BYTES])
     account_become_root(false);
 }
 
-bool server_log_shows_divergence(struct instance *in)
-{
-    char tail[PROGRAM_TAIL_BYTES] = "";
-
-    read_server_log(tail);
-    return strstr(tool_error_line(in, tail), "requested timeline") != NULL;
-}
-
 bool server_log_shows_failed_recovery(void)
 {
     char tail[PROGRAM_TAIL_BYTES] = "";

@@ -20,8 +20,6 @@ bool server_has_exited(uint32_t wait_ms);
 bool server_exit_is_pending(void);
 /* Get the cause of an unexpected server exit, and revert a configuration that may be to blame. */
 const char *server_diagnose_exit(struct instance *in);
-/* Return whether the server exited because its timeline has diverged. Only its log tells. */
-bool server_log_shows_divergence(struct instance *in);
 /* Return whether the server exited in its recovery, and not before, as for a setting or its port.
  */
 bool server_log_shows_failed_recovery(void);

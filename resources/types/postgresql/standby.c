@@ -8,8 +8,10 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/backups/timelines.h"
+#include "resources/types/postgresql/backups/wal_files.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/node_files.h"
@@ -29,13 +31,13 @@ enum {
     STREAM_TIMEOUT_MS = 3000,
     PROBE_MS = 500,
     PROBE_EVERY_MS = 500,
-    STUCK_PROBES = 40,
+    /* A primary may take this long to write the end of a record that no commit has followed. */
+    STALL_MS_MIN = 20000,
     PATIENCE_MS = 3000, /* A problem that lasts this long is reported. */
     BUSY_MS = 2000,     /* For this long after a change, the driver polls more often. */
     MUTE_MS = 2000,     /* A server that refuses logins is idle after this long without progress. */
     LAG_EVERY_MS = 5000,
     LAG_BYTES_MIN = 64 << 10,
-    COMPARED_BYTES = 16 << 20,
 };
 #define OTHER_LINEAGE "the primary has another history, as after a forced promotion or a restore"
 #define SENDER_OPTIONS                                                               \
@@ -58,6 +60,8 @@ struct facts {
     bool in_recovery, streams, is_cut_off, is_paused;
     bool is_idle;  /* The server has replayed all of its WAL, and has no receiver. */
     bool is_quiet; /* No WAL receiver runs, and none is about to start. */
+    /* The replay waits for more WAL: it is neither busy, paused, delayed nor held up by a query. */
+    bool needs_wal;
     pid_t startup, receiver;
     uint64_t replayed, position, lag_bytes, segment_bytes;
 };
@@ -72,21 +76,28 @@ static struct {
         pid_t startup;
         uint64_t received, reads;
     } woken; /* The state of the startup process when it was last woken to read WAL. */
-    uint64_t stuck_at, stuck_probes;
+    struct {
+        uint64_t replayed, reads; /* The replay's position and read calls at the last look. */
+        pid_t receiver;
+        uint64_t looked_ms;
+        uint64_t lasted_ms;   /* For how long it has needed WAL, and the primary has answered. */
+        uint64_t repaired_at; /* Where the replay stood when it last caused a repair. */
+    } stall;
     bool has_had_source; /* The running server may have been told where to get WAL. */
     uint64_t measured;   /* Where its WAL ends by its files, if it has had no source; 0: unknown. */
     uint64_t measured_ms;
     /* The data is consistent only at this position, and its WAL ends before it; 0: unknown. */
     uint64_t needed;
     uint64_t admitted; /* The primary's timeline, once this copy is known to be in its history. */
-    uint64_t unreached_ms;      /* When the copy last had no primary, or got no answer from it. */
-    unsigned failed_recoveries; /* Since the copy last streamed. */
+    bool is_answered;  /* The primary has answered the last probe. */
+    bool has_streamed; /* Since its start, the server has streamed WAL that it could replay. */
+    unsigned failed_recoveries; /* Since then, or since the last repair. */
+    uint64_t failed_ms;         /* When the last one ended. */
     bool uses_archive;
     bool was_candidate; /* This restored backup could have been chosen as the new database. */
-    uint64_t restored, restored_ms; /* How far the archive has brought the replay, and when. */
     struct session probe;
     char last_error[DRIVER_TEXT_BYTES];
-} standby = {.has_had_source = true};
+} standby = {.has_had_source = true, .has_streamed = true};
 
 uint64_t standby_wal_position(void)
 {
@@ -152,6 +163,8 @@ static struct facts query_standby_status(struct instance *in)
     f.is_quiet =
         sleeps || (f.receiver == 0 && received != 0 && (f.replayed < received || f.is_paused) &&
                    strcmp(wait, "RecoveryWalStream") != 0);
+    f.needs_wal =
+        name_is_in_list(wait, "RecoveryWalStream RecoveryRetrieveRetryInterval RestoreCommand");
     /* After a start, `received` is unknown until the server has replayed its local WAL. */
     f.position = f.is_idle || received != 0 ? MAX(received, f.replayed) : 0;
     f.lag_bytes = MAX(MAX(sent, received), f.replayed) - f.replayed;
@@ -250,7 +263,7 @@ static const char *stop_wal_and_report_position(struct instance *in)
     const char *fault = NULL;
 
     sql_close(&standby.probe);
-    standby.unreached_ms = clock_boot_ms();
+    standby.stall.lasted_ms = 0;
     snprintf(standby.last_error, sizeof standby.last_error, "see the server's log");
     if (ensure_wal_receiver_stopped(in, &fault)) {
         in->report.fenced = in->view.record.version;
@@ -322,45 +335,12 @@ static const struct session *probe_primary(struct instance *in)
              : outcome == SQL_SILENT
                  ? "the primary does not answer; check that the firewall allows its port"
                  : s->error);
-    if (outcome == SQL_DONE && !sql_is_true(s, 0, "in_recovery"))
+    standby.is_answered = outcome == SQL_DONE && !sql_is_true(s, 0, "in_recovery");
+    if (standby.is_answered)
         return s;
-    standby.unreached_ms = clock_boot_ms();
     if (outcome != SQL_SILENT) /* Disconnect: the primary may change before the next probe. */
         sql_close(s);
     return NULL;
-}
-
-/* Return whether WAL replay has stood still over several answered probes of the primary. */
-static bool replay_is_stuck(void)
-{
-    standby.stuck_probes =
-        standby.facts.replayed == standby.stuck_at ? standby.stuck_probes + 1 : 0;
-    standby.stuck_at = standby.facts.replayed;
-    return standby.stuck_probes > STUCK_PROBES;
-}
-
-/* Return whether the primary has the same bytes as this standby before the end of its replay. A
- * primary whose disk was restored while no standby ran has other WAL on the same timeline. Any
- * other obstacle to streaming, such as a missing slot, would stop a clone from streaming, too. */
-static bool wal_matches_primary(struct instance *in)
-{
-    const struct facts *f = &standby.facts;
-
-    if (!f->are_known || f->replayed == 0)
-        return false;
-    uint64_t last = f->replayed - 1, end = last % f->segment_bytes + 1;
-    const char *query =
-        instance_text(in,
-                      "SELECT sha256(pg_read_binary_file('pg_wal/%08" PRIX64 "%08" PRIX64
-                      "%08" PRIX64 "', %" PRIu64 ", %" PRIu64 ", true)) AS digest",
-                      in->database.wal_timeline, last >> 32, (last & UINT32_MAX) / f->segment_bytes,
-                      end - MIN(end, COMPARED_BYTES), MIN(end, COMPARED_BYTES));
-    const struct session *own = server_query(in, query);
-
-    if (own == NULL || sql_run(&standby.probe, "", query, PROBE_MS) != SQL_DONE)
-        return true; /* The next probe decides. */
-    return sql_text(own, 0, "digest")[0] != '\0' &&
-           strcmp(sql_text(own, 0, "digest"), sql_text(&standby.probe, 0, "digest")) == 0;
 }
 
 static void rewind_or_clone(struct instance *in, const char *why)
@@ -391,6 +371,36 @@ static bool admit_to_history(struct instance *in, const struct session *s, uint6
     return is_on_history;
 }
 
+static bool has_begun_segment(struct instance *in, const struct ledger *sizes, uint64_t segment)
+{
+    return !wal_files_is_spoiled(
+        in, WAL_DIRECTORY, wal_file_name(sizes, in->database.wal_timeline, segment, &in->arena),
+        segment * sizes->segment_bytes, sizes->segment_bytes);
+}
+
+/* Return whether the replay has ended at a missing segment, behind which the WAL may go past the
+ * fork. The pages may have those changes, and the server would replay them once the stream has
+ * filled the hole: invariant 4 of rules.h. */
+static bool has_wal_behind_hole(struct instance *in, const char *history)
+{
+    const struct ledger sizes = {.segment_bytes = standby.facts.segment_bytes};
+    uint64_t fork = history_fork_position(history, in->database.wal_timeline);
+    struct wal_range file;
+
+    if (sizes.segment_bytes == 0)
+        return false;
+    const struct wal_names files = wal_files_list(in, WAL_DIRECTORY);
+    uint64_t hole = standby.facts.replayed / sizes.segment_bytes;
+
+    for (size_t i = 0; i < files.count && has_begun_segment(in, &sizes, hole); i++)
+        hole++;
+    for (size_t i = 0; i < files.count; i++)
+        if (wal_file_parse(&sizes, files.items[i], "", &file) && file.first > hole &&
+            file.end * sizes.segment_bytes > fork && has_begun_segment(in, &sizes, file.first))
+            return true;
+    return false;
+}
+
 /* Follow the primary from an older timeline, once it is known where this copy's WAL ends. */
 static const char *follow_new_timeline(struct instance *in, const char *role)
 {
@@ -400,6 +410,11 @@ static const char *follow_new_timeline(struct instance *in, const char *role)
     if (!ensure_wal_receiver_stopped(in, &fault) || !standby.facts.is_idle ||
         (s = probe_primary(in)) == NULL)
         return fault;
+    if (has_wal_behind_hole(in, sql_text(s, 0, "history"))) {
+        sql_close(&standby.probe);
+        repair_begin(in, REPAIR_CLONE, "its WAL has a hole, so it cannot be rewound");
+        return NULL;
+    }
     if (admit_to_history(in, s, standby.facts.replayed))
         return connect_upstream(in, role);
     rewind_or_clone(in, "the standby has WAL that the primary does not have");
@@ -413,7 +428,7 @@ static bool begin_using_archive(struct instance *in, const char *why)
         return false;
     driver_log("fetching WAL from the archive, because %s", why);
     standby.uses_archive = true;
-    standby.restored_ms = clock_boot_ms();
+    standby.stall.lasted_ms = 0;
     server_reset_idle_time();
     return true;
 }
@@ -421,19 +436,12 @@ static bool begin_using_archive(struct instance *in, const char *why)
 static void catch_up_without_primary(struct instance *in)
 {
     static const char why[] = "the primary no longer has the WAL that it lacks";
-    uint64_t patience_ms = repair_archive_patience_ms(in);
 
-    if (standby.facts.replayed != standby.restored || standby.facts.is_paused)
-        standby.restored_ms = clock_boot_ms();
-    standby.restored_ms = MAX(standby.restored_ms, standby.unreached_ms);
-    standby.restored = standby.facts.replayed;
-    snprintf(standby.last_error, sizeof standby.last_error, "%s", why);
-    if (!begin_using_archive(in, why) &&
-        (!standby.uses_archive || elapsed_ms(standby.restored_ms) > patience_ms))
+    begin_using_archive(in, why);
+    snprintf(standby.last_error, sizeof standby.last_error, "%s%s", why,
+             standby.uses_archive ? ", so it fetches that with restore_command" : "");
+    if (!standby.uses_archive)
         repair_begin(in, REPAIR_CLONE, why);
-    else
-        snprintf(standby.last_error, sizeof standby.last_error,
-                 "%s, so it fetches that with restore_command", why);
 }
 
 static bool is_admitted(const struct instance *in)
@@ -442,21 +450,69 @@ static bool is_admitted(const struct instance *in)
            standby.admitted == in->view.record.timeline;
 }
 
-/* Return whether the recovery has stood still for too long, although the primary has answered. */
-static bool recovery_is_starved(struct instance *in)
+/* The rewind becomes a clone if one has not helped. repair.h has the invariant. */
+static void repair_stalled_copy(struct instance *in, const char *why)
 {
-    uint64_t patience_ms = standby.uses_archive ? repair_archive_patience_ms(in)
-                                                : instance_get_numeric_property(in, "HangTimeout");
+    standby.stall.repaired_at = standby.facts.replayed;
+    standby.failed_recoveries = 0;
+    /* pg_rewind cannot undo pages whose WAL this copy has never received. */
+    if (server_is_tracked() && !standby.facts.are_known && is_admitted(in))
+        repair_begin(in, REPAIR_CLONE, why);
+    else
+        rewind_or_clone(in, why);
+}
 
-    return MIN(server_unresponsive_ms(in), elapsed_ms(standby.unreached_ms)) > patience_ms;
+/* Return whether the replay has got further since the last look, or has no reason to. One that
+ * keeps reading from the same receiver is working on a long record, or has a slow network. */
+static bool replay_keeps_up(struct instance *in)
+{
+    const struct facts *f = &standby.facts;
+    uint64_t reads = f->streams ? server_child_read_syscalls(in, f->startup) : 0;
+    bool keeps_up = f->replayed != standby.stall.replayed ||
+                    (f->streams && f->receiver == standby.stall.receiver &&
+                     (reads != standby.stall.reads || standby_lag_bytes(in) < LAG_BYTES_MIN));
+
+    standby.stall.replayed = f->replayed;
+    standby.stall.receiver = f->receiver;
+    standby.stall.reads = reads;
+    /* A server that refuses logins shows its progress only in its processes. */
+    return f->are_known ? keeps_up : server_unresponsive_ms(in) <= MUTE_MS;
+}
+
+/* Repair a copy that needs WAL and gets no further, although the primary answers. The cause does
+ * not matter, except for a full disk, which no repair can free. */
+static void repair_if_stalled(struct instance *in)
+{
+    const struct facts *f = &standby.facts;
+    uint64_t step_ms = elapsed_ms(standby.stall.looked_ms);
+    uint64_t limit_ms = standby.uses_archive ? repair_archive_patience_ms(in)
+                                             : instance_get_numeric_property(in, "HangTimeout");
+
+    if (step_ms < PROBE_EVERY_MS)
+        return;
+    standby.stall.looked_ms = clock_boot_ms();
+    if (replay_keeps_up(in) || directory_is_full(in) || driver_in_maintenance()) {
+        standby.stall.lasted_ms = 0;
+        return;
+    }
+    if (!(f->are_known ? f->needs_wal : server_is_recovering()))
+        return;
+    /* An earlier probe would delay the one with which a standby joins a new primary. */
+    bool probes = standby.stall.lasted_ms > BUSY_MS;
+
+    if (probes && probe_primary(in) != nullptr)
+        sql_close(&standby.probe);
+    if (probes && !standby.is_answered)
+        return;
+    standby.stall.lasted_ms += MIN(step_ms, BUSY_MS); /* The driver itself may have stood still. */
+    if (standby.stall.lasted_ms > MAX(limit_ms, STALL_MS_MIN))
+        repair_stalled_copy(in, "its replay makes no progress, although the primary answers");
 }
 
 /* Help a server that refuses logins because its data is not consistent yet, as after a rewind or a
  * restore. Returns whether nothing else is to be done for it now. */
 static bool tend_inconsistent_server(struct instance *in, const char **ret_fault)
 {
-    static const char why[] = "its recovery does not reach a consistent state";
-
     if (!server_is_recovering() || standby.facts.is_measured)
         return false;
     const struct session *s = server_unresponsive_ms(in) > MUTE_MS ? probe_primary(in) : NULL;
@@ -471,13 +527,6 @@ static bool tend_inconsistent_server(struct instance *in, const char **ret_fault
     }
     if (s != NULL)
         sql_close(&standby.probe);
-    if (s != NULL && recovery_is_starved(in)) {
-        if (is_admitted(in))
-            repair_begin(in, REPAIR_CLONE, why);
-        else
-            rewind_or_clone(in, why);
-        return true;
-    }
     if (!standby.uses_archive || is_admitted(in) || standby.needed != 0)
         return false;
     /* A copy connects to the primary only once its position is known: invariant 4 of rules.h. */
@@ -486,16 +535,12 @@ static bool tend_inconsistent_server(struct instance *in, const char **ret_fault
     return true;
 }
 
-static const char *follow_primary(struct instance *in)
+static const char *stream_from_primary(struct instance *in)
 {
     const struct facts *f = &standby.facts;
     const struct session *s = NULL;
     const char *fault = NULL;
 
-    if (in->database.lineage != in->view.record.lineage) {
-        repair_begin(in, REPAIR_CLONE, OTHER_LINEAGE);
-        return stop_receiving_wal(in);
-    }
     if (tend_inconsistent_server(in, &fault))
         return fault;
     const char *role = build_streaming_conf(in, &in->view.copies[in->view.record.primary], true);
@@ -503,13 +548,24 @@ static const char *follow_primary(struct instance *in)
     if (!role_conf_equals(in, role))
         return is_admitted(in) ? connect_upstream(in, role) : follow_new_timeline(in, role);
     if (!f->streams && elapsed_ms(standby.well_ms) > BUSY_MS && (s = probe_primary(in)) != NULL) {
-        if (next_needed_segment() != 0 && sql_is_true(s, 0, "is_removed"))
+        if (f->needs_wal && next_needed_segment() != 0 && sql_is_true(s, 0, "is_removed"))
             catch_up_without_primary(in);
-        else if (f->is_idle && replay_is_stuck() && !wal_matches_primary(in))
-            repair_begin(in, REPAIR_CLONE, "the standby's WAL does not match the primary's WAL");
         sql_close(&standby.probe);
     }
     return NULL;
+}
+
+static const char *follow_primary(struct instance *in)
+{
+    if (in->database.lineage != in->view.record.lineage) {
+        repair_begin(in, REPAIR_CLONE, OTHER_LINEAGE);
+        return stop_receiving_wal(in);
+    }
+    const char *fault = stream_from_primary(in);
+
+    if (fault == nullptr && !repair_poll_progress(in) && server_is_tracked())
+        repair_if_stalled(in);
+    return fault;
 }
 
 static void clone_if_primary_is_reachable(struct instance *in, const char *why)
@@ -577,6 +633,9 @@ static void report_replication_problem(struct instance *in)
                    ? explain_missing_primary(in, standby.facts.position)
                    : instance_text(in, "this copy does not replicate from %s: %s",
                                    v->copies[v->record.primary].node, standby.last_error);
+    if (standby.facts.is_paused && (text == nullptr || rules_primary_is_running(v)))
+        text = "the replay of this standby is paused, so it falls behind, and cannot follow a new "
+               "primary: run `SELECT pg_wal_replay_resume()` there";
     notice_warn(TOPIC_REPLICATION, repair_last_error() != NULL ? repair_last_error() : text);
 }
 
@@ -608,9 +667,10 @@ static const char *start_standby(struct instance *in)
     timelines_skip(in, 0, "");
     in->is_behind = false;
     in->is_busy = true;
-    standby.cut_ms = standby.well_ms = standby.unreached_ms = clock_boot_ms();
+    standby.cut_ms = standby.well_ms = clock_boot_ms();
+    standby.has_streamed = false;
     standby.has_had_source = standby.uses_archive = standby.was_candidate = false;
-    standby.measured = standby.needed = standby.admitted = 0;
+    standby.measured = standby.needed = standby.admitted = standby.stall.lasted_ms = 0;
     return server_start(in, fenced_conf(in), NULL);
 }
 
@@ -634,8 +694,13 @@ static const char *reconcile_running_standby(struct instance *in, const struct c
     if (f->streams) {
         in->report.refused = 0;
         standby.uses_archive = false;
-        standby.stuck_probes = standby.failed_recoveries = 0;
-        sql_close(&standby.probe);
+        if (standby.stall.lasted_ms == 0)
+            sql_close(&standby.probe);
+    }
+    /* A server that cannot replay what it gets streams for a moment at each attempt. */
+    if (f->streams && f->replayed != standby.stall.repaired_at) {
+        standby.has_streamed = true;
+        standby.failed_recoveries = 0;
         repair_reset_on_streaming();
     }
     if (f->are_known) {
@@ -698,24 +763,24 @@ static const char *reconcile_stopped_copy(struct instance *in)
     if (!driver_in_maintenance() && !archive_prepare_standby(in))
         return NULL;
     in->report.role = ROLE_STARTING;
-    return driver_in_maintenance() ? NULL : start_standby(in);
+    if (driver_in_maintenance() || elapsed_ms(standby.failed_ms) < BUSY_MS)
+        return NULL;
+    return start_standby(in);
 }
 
 /* A repair helps a server only if the data has made it exit. One exit does not show that. */
 static const char *handle_server_exit(struct instance *in)
 {
-    static const char why[] = "the server does not start on the new timeline";
-    bool has_diverged = server_log_shows_divergence(in);
-    bool blames_rewind = repair_rewind_is_unverified() && server_log_shows_failed_recovery() &&
-                         !directory_is_full(in);
-    const char *cause = server_diagnose_exit(in);
+    bool blames_data = !standby.has_streamed && server_log_shows_failed_recovery() &&
+                       server_has_exited_cleanly(in) && !directory_is_full(in);
+    const char *cause = instance_text(in, "the standby has exited: %s", server_diagnose_exit(in));
 
-    if (!(has_diverged || blames_rewind) || !rules_primary_is_running(&in->view))
-        return instance_text(in, "the standby has exited: %s", cause);
-    if (has_diverged)
-        rewind_or_clone(in, why);
-    else if (standby.failed_recoveries++ > 0)
-        repair_begin(in, REPAIR_CLONE, why);
+    if (!blames_data || !rules_primary_is_running(&in->view) || driver_in_maintenance())
+        return cause;
+    driver_log("%s", cause);
+    standby.failed_ms = clock_boot_ms();
+    if (standby.failed_recoveries++ > 0)
+        repair_stalled_copy(in, "its recovery keeps failing");
     return NULL;
 }
 

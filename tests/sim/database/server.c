@@ -454,11 +454,6 @@ const char *server_diagnose_exit(struct instance *in)
     return "it has no log";
 }
 
-bool server_log_shows_divergence(struct instance *in)
-{
-    return false;
-}
-
 bool server_has_exited_cleanly(struct instance *in)
 {
     return true;

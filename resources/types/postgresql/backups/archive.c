@@ -334,10 +334,15 @@ bool archive_prepare_standby(struct instance *in)
 
 const char *archive_prepare_repair(struct instance *in)
 {
-    const struct ledger l = read_ledger(in);
+    struct ledger l = read_ledger(in);
     const char *fault = keep_waiting_files(in, &l);
 
-    fault = fault != NULL ? fault : spool_keep_lacking(in, &l, archive.position);
+    l.discarded_first = l.discarded_end = 0; /* The slot has kept those files, but cannot go on. */
+    /* A server that does not answer has no position, but has all WAL before its last checkpoint. */
+    uint64_t position = archive.position != 0 || l.system == 0 ? archive.position
+                                                               : directory_find_recovery_start(in);
+
+    fault = fault != NULL ? fault : spool_keep_lacking(in, &l, position);
     if (fault == NULL && wal_files_spool_is_exposed(in))
         fault = instance_text(in, "%s cannot write beside pg_wal on its disk", in->user);
     if (fault != NULL)

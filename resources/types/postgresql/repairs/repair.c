@@ -211,6 +211,8 @@ static void finish_rewind(struct instance *in, const char *fault)
     }
     if (outcome == REWIND_REFUSED && repair.refusals++ == 0)
         repair.refused_ms = clock_boot_ms();
+    if (fault == NULL) /* A further rewind would find nothing, either. */
+        repair.rewound = repair.timeline;
     fault = fault != NULL ? fault : "pg_rewind has found nothing to do";
     fail_cheaply("the rewind", stuck != NULL ? stuck : fault);
 }
@@ -377,11 +379,6 @@ bool repair_poll_progress(struct instance *in)
 const char *repair_last_error(void)
 {
     return repair.failure[0] != '\0' ? repair.failure : NULL;
-}
-
-bool repair_rewind_is_unverified(void)
-{
-    return repair.rewound != 0;
 }
 
 void repair_reset_on_streaming(void)

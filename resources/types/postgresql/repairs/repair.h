@@ -1,7 +1,14 @@
 /* Makes a copy able to follow the primary: restarts, rewinds or clones it. A clone first checks its
  * space, so that a server is not stopped for one that cannot succeed. The work runs in the
  * background, so that the driver goes on answering. It dies with the driver, and the next driver
- * starts it again. */
+ * starts it again.
+ *
+ * Invariant: no repair costs the only copy of any WAL that a client or the archive may need.
+ * - A rewind undoes only what lies after the fork, where the record proves that no commit was
+ *   acknowledged: invariant 6 of rules.h.
+ * - A clone keeps the former directory (directory.h).
+ * - Before either, the files that the archive lacks go into the spool (spool.h), from which they
+ * are still archived. That does not depend on a server that starts or answers. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_REPAIR_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_REPAIR_H
 
@@ -22,8 +29,6 @@ uint64_t repair_archive_patience_ms(const struct instance *in);
 bool repair_poll_progress(struct instance *in);
 /* Get why the last restart, rewind or clone failed; NULL if it did not. */
 const char *repair_last_error(void);
-/* Return whether pg_rewind has run on this instance, and it has not streamed WAL since. */
-bool repair_rewind_is_unverified(void);
 void repair_reset_on_streaming(void);
 void repair_cancel(struct instance *in);
 
