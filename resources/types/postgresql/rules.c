@@ -17,6 +17,7 @@ enum {
     SCORE_LACKS_SLOTS = 600, /* A consumer of changes could not go on from this standby. */
     SCORE_UNLIKE = 550,      /* Some of the primary's clients may fail on this standby. */
     SCORE_CLOSED = 500,
+    SCORE_LACKS_EXTENSION = 400,
     SCORE_LAST_RESORT = 1,
 };
 
@@ -319,6 +320,8 @@ static unsigned standby_score(const struct view *v)
 {
     int best = rules_compare_wal(v).best;
 
+    if (own_status(v)->lacks_extension != 0)
+        return SCORE_LACKS_EXTENSION;
     if (own_status(v)->is_closed != 0)
         return SCORE_CLOSED;
     if (own_status(v)->is_unlike != 0)

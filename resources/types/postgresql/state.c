@@ -28,6 +28,8 @@ static const struct field report_fields[] = {
     {"settings", offsetof(struct copy_report, served[SERVED_SETTINGS])},
     {"access", offsetof(struct copy_report, served[SERVED_ACCESS])},
     {"unlike", offsetof(struct copy_report, is_unlike)},
+    {"extensions", offsetof(struct copy_report, extensions)},
+    {"lacks_extension", offsetof(struct copy_report, lacks_extension)},
     {"target", offsetof(struct copy_report, has_target)},
     {"distant", offsetof(struct copy_report, distant)},
     {"failover_slots", offsetof(struct copy_report, failover_slots)},
@@ -197,6 +199,8 @@ const char *served_find_obstacle(const struct copy_report *primary,
                                         [SERVED_SETTINGS] = "its settings",
                                         [SERVED_ACCESS] = "whom it admits"};
 
+    if (target->lacks_extension != 0 && primary->lacks_extension == 0)
+        return "its extensions";
     for (enum served_part part = 0; part < SERVED_PARTS; part++)
         if (served_parts_differ(primary->served[part], target->served[part]) ||
             (target->served[part] == SERVED_BROKEN && primary->served[part] != SERVED_BROKEN))

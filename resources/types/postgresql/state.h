@@ -89,7 +89,9 @@ struct copy_report {
     uint64_t is_closed; /* New clients cannot log in to the server. */
     uint64_t served[SERVED_PARTS];
     uint64_t is_unlike;  /* A part has been broken, or unlike the primary's, for some seconds. */
-    uint64_t has_target; /* The recovery of a restored backup is to end at a chosen point. */
+    uint64_t extensions; /* A digest of the extensions and libraries that the node has. */
+    uint64_t lacks_extension; /* A database has installed one that the node does not have. */
+    uint64_t has_target;      /* The recovery of a restored backup is to end at a chosen point. */
     /* A digest of the names of the failover slots: those that a primary has, or those that a
      * standby could continue. 0: none. */
     uint64_t failover_slots;

@@ -115,6 +115,31 @@ def test_a_standby_without_the_primarys_ca_is_named_and_refused_until_the_file_a
 
 
 @long
+@pytest.mark.parametrize("files", ["share/postgresql/*/extension/hstore.control",
+                                   "lib/postgresql/*/lib/hstore.so"])
+def test_a_standby_without_an_installed_extension_is_named_refused_and_chosen_last(db, files):
+    primary, lacking, other = db.whole()
+    lacking.sh(f"for f in /usr/{files}; do mv $f $f.away; done")
+    db.sql("CREATE DATABASE shop")
+    as_postgres(primary, f"psql -h $(sed -n 5p {DATA}/postmaster.pid) shop -Xc "
+                         "'CREATE EXTENSION hstore'")
+    assert "install its package" in db.says(lacking, "extension hstore, which the database shop")
+    refused = primary.machine.try_run("holdfast", "group", "move", "db", "--to", lacking.name,
+                                      "--wait")
+    assert "differs from the primary in its extensions" in refused.stderr
+    assert "extension" not in db.notice(primary) + db.notice(other)
+    assert db.attributes("master")[lacking.name] == "400"
+    primary.machine.cut_power()
+    db.goes_on()
+    assert db.primary() is other
+    power_on(primary)
+    lacking.sh(f"for f in /usr/{files}.away; do mv $f ${{f%.away}}; done")
+    db.stops_saying(lacking, "extension")
+    db.whole()
+    db.sql("DROP DATABASE shop")
+
+
+@long
 def test_what_may_differ_between_nodes_is_no_warning(db):
     _, standby, _ = db.whole()
     with (appended("postgresql.conf", "work_mem = 77MB", standby),

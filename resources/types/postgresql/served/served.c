@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "resources/types/postgresql/cluster.h"
+#include "resources/types/postgresql/served/extensions.h"
 #include "resources/types/postgresql/served/logins.h"
 #include "resources/types/postgresql/served/tls.h"
 #include "resources/types/postgresql/server.h"
@@ -103,6 +104,7 @@ bool served_check(struct instance *in, bool is_outdated)
 
     if (in->view.count == 0)
         return false;
+    extensions_check(in);
     found[SERVED_SETTINGS] = observe_settings(in, &p);
     if (found[SERVED_SETTINGS].is_known)
         found[SERVED_ACCESS] = logins_observe(in, &p, &checks_clients);
@@ -139,6 +141,7 @@ void served_reset(struct instance *in)
     memset(&served, 0, sizeof served);
     memset(in->report.served, 0, sizeof in->report.served);
     in->report.is_unlike = 0;
+    extensions_reset(in);
     logins_reset();
     tls_reset();
     notice_warn(TOPIC_SERVED, NULL);
