@@ -131,14 +131,17 @@ static const char *get_promotion_role_name(const struct resource *copy)
     return instance_is_promoted(copy) ? "promoted" : "unpromoted";
 }
 
-static const char *format_promotion_score(const struct resource *original, uint32_t node,
-                                          struct arena *a)
+/* A copy that has failed could not withdraw its last score. */
+static const char *format_promotion_score(const struct resource *copy, struct arena *a)
 {
     int64_t score;
 
-    if (node_data_is_outdated(original, node))
+    if (node_data_is_outdated(copy->original, copy->group->owner))
         return "outdated";
-    return promotion_score(original, node, &score) ? arena_printf(a, "%" PRId64, score) : "none";
+    return copy->state != RESOURCE_FAILED &&
+                   promotion_score(copy->original, copy->group->owner, &score)
+               ? arena_printf(a, "%" PRId64, score)
+               : "none";
 }
 
 static const char *format_all_promotion_scores(const struct cluster *c,
@@ -151,7 +154,7 @@ static const char *format_all_promotion_scores(const struct cluster *c,
 
         text = arena_printf(
             a, "%s%s %s %s%s", text, i > 0 ? "," : "", cluster_node(c, member->owner)->name,
-            format_promotion_score(original, member->owner, a),
+            format_promotion_score(clone_instance_in_member(original, member), a),
             instance_is_promoted(clone_instance_in_member(original, member)) ? " (promoted)" : "");
     }
     return text;
@@ -179,8 +182,8 @@ static const char *describe_promotion_role(const struct cluster *c, const struct
     const char *more = replication_text(c, r, a);
     if (resource_is_promotable_instance(r))
         return arena_printf(a, "%s, score %s%s%s", get_promotion_role_name(r),
-                            format_promotion_score(r->original, r->group->owner, a),
-                            more != NULL ? "; " : "", more != NULL ? more : "");
+                            format_promotion_score(r, a), more != NULL ? "; " : "",
+                            more != NULL ? more : "");
     return format_all_promotion_scores(
         c, resource_promoted_by(r) != NULL ? resource_promoted_by(r) : r, a);
 }
@@ -193,10 +196,11 @@ static void write_instance_role_fields(const struct cluster *c, const struct res
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
 
     sink_kv_str(s, "role", get_promotion_role_name(r));
-    sink_kv_str(s, "score", format_promotion_score(r->original, r->group->owner, &a));
+    sink_kv_str(s, "score", format_promotion_score(r, &a));
     sink_kv_bool(s, "can_take_over", standby_can_be_promoted(r));
     sink_kv_bool(s, "replicates", standby_replicates(c, r));
-    sink_kv_str(s, "replication_text", replication_text(c, r, &a));
+    sink_kv_str(s, "replication_text",
+                r->state == RESOURCE_FAILED ? "failed" : replication_text(c, r, &a));
     sink_kv_map_begin(s, "replication");
     if (instance_has_replication_status(c, r)) {
         sink_kv_str(s, "role", get_reported_replication_role(c, r, &a));

@@ -78,6 +78,17 @@ def test_a_standby_that_cannot_get_past_a_segment_is_cloned(db):
     db.whole()
 
 
+def test_a_former_primary_that_has_failed_is_listed_without_its_score(db):
+    former = db.whole()[0]
+    former.sh(f"rm {DATA}/global/pg_control")
+    shown = wait_for(lambda: former.ask("resource", "show", f"server@{former.name}"), "it fails",
+                     PATIENCE_S, until=lambda copy: copy and copy["state"] == "Failed")
+    assert (shown["score"], shown["replication_text"]) == ("none", "failed")
+    former.sh(f"rm -r {DATA}")
+    online(former)
+    db.whole()
+
+
 def test_standbys_that_are_paused_delayed_cut_off_or_idle_are_left_alone():
     with database(5) as db:
         _, paused, delayed, cut_off, _ = db.whole()
