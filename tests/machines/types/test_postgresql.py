@@ -196,7 +196,7 @@ def test_a_standby_whose_replay_is_paused_holds_up_no_failover(db):
     db.goes_on()
     primary.machine.cut_power()
     db.goes_on()
-    db.local(paused, db.says(paused, "replay of this standby is paused").split("`")[1])
+    db.sql("SELECT pg_wal_replay_resume()", paused.address)
     db.whole([paused, other])
     power_on(primary)
 

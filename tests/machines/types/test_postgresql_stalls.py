@@ -89,6 +89,15 @@ def test_a_former_primary_that_has_failed_is_listed_without_its_score(db):
     db.whole()
 
 
+def test_a_paused_standby_says_why_it_does_not_follow_a_new_primary(db):
+    _, paused, target = db.whole()
+    db.local(paused, "SELECT pg_wal_replay_pause()")
+    db.switch_over(target)
+    wait_for(lambda: "role=detached" in db.attributes("copy")[paused.name], "it is detached")
+    db.local(paused, db.says(paused, "replay of this standby is paused").split("`")[1])
+    db.whole()
+
+
 def test_standbys_that_are_paused_delayed_cut_off_or_idle_are_left_alone():
     with database(5) as db:
         _, paused, delayed, cut_off, _ = db.whole()
