@@ -46,7 +46,6 @@ static bool start_missing_probes(struct probe_request *q)
 
 static void answer_request(struct probe_request *q)
 {
-    LL_DELETE(q->standby->unmanaged.requests, q);
     for (unsigned i = 0; i < q->count; i++)
         watched_add_finding(watched_of(queue_find(q->standby, CHECK_PROBE, q->probed[i])),
                             &q->found);
@@ -60,12 +59,13 @@ static void answer_request(struct probe_request *q)
 /* An answer's callback may change the list, so the walk then begins again. */
 void probes_advance_requests(struct standby *s)
 {
-    for (struct probe_request *q = s->unmanaged.requests; q != NULL;) {
+    for (struct probe_request **link = &s->unmanaged.requests, *q; (q = *link) != NULL;) {
         if (start_missing_probes(q) || q->is_searching) {
-            q = q->next;
+            link = &q->next;
         } else {
+            *link = q->next;
             answer_request(q);
-            q = s->unmanaged.requests;
+            link = &s->unmanaged.requests;
         }
     }
 }

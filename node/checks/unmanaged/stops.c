@@ -86,23 +86,26 @@ static void set_note(struct watched *w, char *note)
 static void record_stop(struct watched *w, const struct standby_answer *answer)
 {
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
-    const char *instance = w->stopped, *clause;
+    const char *instance = w->stopped;
+    const char *unit = probe_answer_after(answer, UNMANAGED_STOPPED);
+    const char *why_spared = probe_answer_after(answer, UNMANAGED_SPARED);
 
-    if ((clause = probe_answer_after(answer, UNMANAGED_STOPPED)) != NULL) {
-        record_event(w, 0, arena_printf(&a, "%s. %s", instance, describe_remedy(w, clause, &a)));
+    if (unit != NULL) {
+        record_event(w, 0, arena_printf(&a, "%s. %s", instance, describe_remedy(w, unit, &a)));
         w->was_stopped = true;
         watched_set_found(w, false);
     } else if (probe_answer_after(answer, UNMANAGED_ABSENT) != NULL) {
         watched_set_found(w, false);
-    } else if ((clause = probe_answer_after(answer, UNMANAGED_SPARED)) != NULL) {
-        set_note(w, xasprintf("Holdfast does not stop it, because %s", clause));
+    } else if (why_spared != NULL) {
+        set_note(w, xasprintf("Holdfast does not stop it, because %s", why_spared));
         w->stops = TRIES_MAX;
     } else if (answer->is_killed) {
         record_event(
             w, ERROR_OPERATION_ABORTED,
             arena_printf(&a, "%s. Its stop was interrupted by a change in the cluster", instance));
     } else if (probe_answer_after(answer, UNMANAGED_UNKNOWN) == NULL) {
-        clause = probe_answer_after(answer, UNMANAGED_SURVIVES);
+        const char *clause = probe_answer_after(answer, UNMANAGED_SURVIVES);
+
         clause = clause != NULL ? clause : UNMANAGED_TEXT_FAILED;
         record_event(w, ERROR_RESOURCE_FAILED,
                      arena_printf(&a, "%s. Its stop has failed: %s", instance, clause));
