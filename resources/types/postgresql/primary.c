@@ -17,8 +17,9 @@
 #include "resources/types/postgresql/upkeep.h"
 
 enum {
-    GRACE_MS = 3000, /* How long commits keep waiting for a standby that stopped streaming. */
-    RELOAD_MS = 50,  /* Time for each server process to read a reloaded setting. */
+    GRACE_MS = 3000,   /* How long commits keep waiting for a standby that stopped streaming. */
+    RELOAD_MS = 50,    /* Time for each server process to read a reloaded setting. */
+    VERDICT_MS = 6000, /* Time for a standby to notice and report that it is cut off. */
     WAITING_MS = 2000,
     TRIAL_MS = 1000, /* Writers that flush no WAL for this long cause a trial commit. */
     BUSY_MS = 2000,
@@ -301,9 +302,9 @@ static bool awaits_verdict_of_standbys(struct instance *in)
 
     if (v->record.standbys.quorum == 0 || __builtin_popcountll(rules_near_standbys(v)) < 2 ||
         driver_in_maintenance() || primary.supported_ms == 0 ||
-        alone_ms > 2 * (GRACE_MS + (uint64_t)instance_get_numeric_property(in, "HangTimeout")))
+        alone_ms > VERDICT_MS + 2 * (uint64_t)instance_get_numeric_property(in, "HangTimeout"))
         return false;
-    if (alone_ms < 2 * GRACE_MS || rules_has_cut_off_standby(v))
+    if (alone_ms < VERDICT_MS || rules_has_cut_off_standby(v))
         return true;
     /* A node with a bad link may have an old view. After a write, it has the standbys' reports. */
     return !cluster_write_replication_record(in, v->record) || rules_has_cut_off_standby(v);
