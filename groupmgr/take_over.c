@@ -1,4 +1,6 @@
 /* Brings a state from the rules of the previous functional level to today's. */
+#include <string.h>
+
 #include "groupmgr/engine/review.h"
 #include "groupmgr/engine/rule_table.h"
 #include "groupmgr/groupmgr.h"
@@ -9,16 +11,29 @@
 #include "groupmgr/state/placement/agenda.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/state_path_list.h"
 #include "groupmgr/state/settings/property.h"
 
+/* STORED(0.5.0): a guest had no directory, and only the text of its stop said that it was saved. */
+static void migrate_guest(const struct cluster *c, struct resource_record *r)
+{
+    const char *text = r->resource.status_text;
+
+    state_paths_name_directory(c, r);
+    if (r->directory_ms != 0 && r->resource.state == RESOURCE_OFFLINE && text != nullptr &&
+        strstr(text, "saved to /") != nullptr)
+        r->files = GUEST_FILES_SAVED;
+}
+
 /* A gated common property was stored as a private one, if a user had set that name. */
-static void migrate_properties(struct cluster *c)
+static void migrate_resources(struct cluster *c)
 {
     for (const struct group_record *g = nullptr; (g = next_set_or_group(c, g)) != nullptr;) {
         for (unsigned i = 0; i < g->group.resource_count; i++) {
             struct resource_record *r = resource_record(g->group.resources[i]);
 
             resource_migrate_private_properties(c, r);
+            migrate_guest(c, r);
             digest_touch(c, &r->tracked);
         }
     }
@@ -29,7 +44,7 @@ static void migrate_properties(struct cluster *c)
 static void migrate(struct cluster *c)
 {
     c->level = LEVEL_MAX;
-    migrate_properties(c);
+    migrate_resources(c);
 }
 
 void cluster_take_over(struct cluster *c)

@@ -147,6 +147,7 @@ enum report_event {
     /* `code` is the enum fitness of the reporting node: state/placement/refused_nodes.h. Any node
      * may say so; `operation` is ignored. From level 8 on. */
     REPORT_FITNESS,
+    REPORT_GUEST_FILES, /* `code` is an enum guest_files. From level 8 on. */
     REPORT_EVENT_END
 };
 enum { REPORT_GUARD_BITS = 8 };
@@ -235,6 +236,7 @@ struct command {
     /* GROUP_SET, RESOURCE_DELETE, RESOURCE_MOVE: go on although a resource is locked. The calls
      * that begin an operation have a flag for that. */
     bool ignore_locked;
+    bool discard_state; /* RESOURCE_DELETE: go on although the resource is a saved guest. */
     /* Exactly once: (client, seq) identifies a client's call. client 0: a command of the cluster's
      * own, which does no harm if it is applied twice. */
     uint64_t client;
@@ -308,6 +310,8 @@ struct command {
             const char *xml; /* GUEST_DEFINE, GUEST_HAND_IN, like `facts`. */
             struct guest_facts facts;
             bool force, gives_up; /* GUEST_CLAIM. */
+            /* GUEST_CLAIM, from level 8 on: claim nothing, but record the guest's directory. */
+            bool has_directory;
         } guest;
         struct { /* TICK. */
             /* The stamp is from a real clock, so the time since the last command may be an outage

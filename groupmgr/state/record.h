@@ -8,6 +8,7 @@
 #define HOLDFAST_GROUPMGR_RECORDS_H
 
 #include "base/error.h"
+#include "base/guest_files.h"
 #include "base/guid.h"
 #include "base/invariant.h"
 #include "base/memory.h"
@@ -161,9 +162,11 @@ struct resource_record {
     bool waits; /* The start was given up, since a provider would not start. The start is planned
                  * again once a provider starts. */
     unsigned state_path_count;
-    char **state_paths; /* See groupmgr/state/snapshot/state_paths.h. */
-    char *former_claim; /* Claim that it ran with on a lost node; NULL: the one that is set. */
-    uint64_t last_run;  /* See resource_last_run_number(). */
+    char **state_paths;     /* See groupmgr/state/snapshot/state_paths.h. */
+    char *former_claim;     /* Claim that it ran with on a lost node; NULL: the one that is set. */
+    uint64_t last_run;      /* See resource_last_run_number(). */
+    uint64_t directory_ms;  /* See resource_guest_directory(). */
+    enum guest_files files; /* As reported: see resource_guest_files(). */
     struct resource_record **dependents; /* In an order that differs between replicas. */
     unsigned dependent_count;
     struct role *role; /* role.h; NULL unless it takes part in steps. */

@@ -18,6 +18,7 @@
 #include "groupmgr/state/resources/held_guest.h"
 #include "groupmgr/state/resources/role.h"
 #include "groupmgr/state/resources/sets.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
 #include "node/checks/check_process.h"
@@ -252,6 +253,13 @@ static void write_check_input(const struct cluster *c, const struct resource *r,
     write_properties(c, r, check_gets_secrets(r, is_thorough), &a, s);
     if (resource_held_guest(r) != NULL)
         sink_kv_str(s, "definition", held_guest_newest(resource_held_guest(r))->xml);
+    if (resource_guest_directory(r).name[0] != '\0') {
+        const struct value paths = guest_list_state_paths(r, &a);
+
+        sink_kv_uint(s, "guest_files", resource_guest_files(r));
+        sink_str(s, "state_paths");
+        sink_value(s, &paths);
+    }
     if (is_thorough)
         write_thorough_check_input(r, self, &a, s);
     sink_kv_bool(s, "runs_here",

@@ -217,6 +217,11 @@ void driver_report_locked(const char *reason)
     send_report_if_changed(&last, DRIVER_LOCKED, reason != NULL, reason);
 }
 
+void driver_report_guest_files(enum guest_files files)
+{
+    send_to_monitor(DRIVER_GUEST_FILES, files, 0, "");
+}
+
 void driver_report_guest_use(uint32_t memory_mib, const char *links)
 {
     static struct driver_message last;

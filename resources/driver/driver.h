@@ -36,6 +36,7 @@
 #define HOLDFAST_RESOURCES_DRIVER_H
 
 #include "base/disk_guard.h"
+#include "base/guest_files.h"
 #include "base/value.h"
 #include "resources/driver/protocol.h"
 #include "resources/guardian/cleanup/holds.h"
@@ -68,11 +69,13 @@ struct driver {
     const struct value *instruction;
     /* In offline(): the node that the group moves to, and its host; NULL if it does not move. */
     const char *destination, *destination_host;
-    const struct value *state_paths; /* Array of recently used StatePath values; NULL: none. */
-    const struct value *question;    /* The input of could_start() (standby_question.h). */
-    int holds;                       /* Descriptor of the file of cleanup records (holds.h). */
-    struct arena arena;              /* Memory that lives as long as the driver process. */
-    struct arena call;               /* Memory that is freed after each driver call. */
+    /* An array of the recently used StatePath values, and then the name of the guest's directory
+     * if it has one; NULL: none. The previous release's monitor would drop a separate field. */
+    const struct value *state_paths;
+    const struct value *question; /* The input of could_start() (standby_question.h). */
+    int holds;                    /* Descriptor of the file of cleanup records (holds.h). */
+    struct arena arena;           /* Memory that lives as long as the driver process. */
+    struct arena call;            /* Memory that is freed after each driver call. */
 };
 
 /* The state of a service, as the driver's probe() finds it. */
@@ -210,6 +213,9 @@ void driver_report_embedded_failure(bool failed, const char *text);
 /* Report what the resource's guest uses of its host: its memory, and its links, which are the names
  * of network devices between spaces. Placement goes by them. Repeats cost nothing. */
 void driver_report_guest_use(uint32_t memory_mib, const char *links);
+/* Report what StatePath has of the guest. The cluster learns it with the result of the present
+ * start, run or stop. */
+void driver_report_guest_files(enum guest_files files);
 /* Lock the resource against stop requests that do not override locks. `reason` is a clause such as
  * "libvirt is running a backup of the guest"; NULL unlocks. The lock lasts until the resource
  * stops, so a replacement driver must report its current state. Repeats cost nothing. */

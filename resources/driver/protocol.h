@@ -75,6 +75,7 @@ enum driver_news {
     DRIVER_GUEST_USE,   /* value: the guest's memory in MiB; text: its links */
     DRIVER_HELPER,      /* code: enum driver_helper; value: its process id, or 0 */
     DRIVER_TIMING,      /* value: for how many ms the driver times something outside a call */
+    DRIVER_GUEST_FILES, /* value: enum guest_files */
 };
 
 /* Processes that work for a resource, but are neither its service nor started by its driver. */

@@ -324,6 +324,14 @@ static void unit_on_guest_use(uint32_t memory_mib, const char *links, void *data
     u->env->changed(u, u->env->data);
 }
 
+static void unit_on_guest_files(uint32_t files, void *data)
+{
+    struct unit *u = data;
+
+    u->guest_files = files;
+    u->guest_files_operation = u->operation;
+}
+
 static void unit_on_pid(long pid, void *data)
 {
     struct unit *u = data;
@@ -340,6 +348,7 @@ static const struct handler_events unit_events = {
     .locked = unit_on_lock_changed,
     .embedded = unit_on_embedded,
     .guest_use = unit_on_guest_use,
+    .guest_files = unit_on_guest_files,
     .alive = unit_on_alive,
     .controlled = unit_on_control_done,
     .acted = unit_on_action_done,
@@ -636,6 +645,7 @@ void unit_describe(const struct unit *u, struct monitor_resource *ret)
         .embedded_failure = u->embedded_failure,
         .guest_memory_mib = u->guest_memory_mib,
         .guest_links = u->guest_links,
+        .guest_files = u->guest_files_operation == u->operation ? u->guest_files : 0,
         .unwatched = u->unwatched,
         .client_locked = u->life != NULL && u->life->context.client_locked,
         .probing = u->probing,

@@ -14,9 +14,9 @@ enum unit_check { CHECK_NONE, CHECK_LOOKS_ALIVE, CHECK_IS_ALIVE, CHECK_PROBE };
 
 struct unit_probe {
     bool runs;
-    bool has_passed; /* The health check has passed in this run. */
-    bool is_awaited; /* A copy's first health check is pending; set by
-                        unit_set_awaiting_health_check(). */
+    bool has_passed;            /* The health check has passed in this run. */
+    bool is_awaited;            /* A copy's first health check is pending; set by
+                                   unit_set_awaiting_health_check(). */
     uint64_t began_ms, took_ms; /* Of the wait for readiness, by the loop's clock. */
     /* The handler's answer to online(), until the readiness check passes; NULL: none waits. */
     char *online_text;
@@ -49,9 +49,9 @@ struct unit {
     const struct unit_env *env;
     uint64_t id;
     char *name;
-    char *group;        /* As of its last start, for the log; NULL: there was none. */
+    char *group;             /* As of its last start, for the log; NULL: there was none. */
     const struct type *type; /* As of its last start; NULL: there was none. */
-    uint64_t operation; /* The operation number in its reports. */
+    uint64_t operation;      /* The operation number in its reports. */
     enum monitor_resource_state state;
     uint32_t code;
     char *text; /* NULL: "". */
@@ -59,6 +59,8 @@ struct unit {
     bool embedded_failure;
     uint32_t guest_memory_mib; /* These two are as in struct monitor_resource. */
     char *guest_links;
+    uint32_t guest_files; /* Reported during `guest_files_operation`; outlasts the run. */
+    uint64_t guest_files_operation;
     bool unwatched;
     bool probing;
     bool state_lost;              /* Outlasts the run: the daemon may be away meanwhile. */

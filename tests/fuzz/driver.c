@@ -159,6 +159,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                                  .locked = on_locked,
                                                  .embedded = on_verdict,
                                                  .guest_use = on_guest_use,
+                                                 .guest_files = on_checkpoint,
                                                  .alive = on_verdict,
                                                  .notice = on_notice,
                                                  .guard = on_guard,

@@ -113,6 +113,14 @@ def give_swtpm(host: Host) -> None:
     host.sh(f"ln -sf /usr/bin/swtpm /usr/bin/swtpm_ioctl {LIBVIRT}/bin/")
 
 
+def with_uefi(host: Host) -> dict[str, str]:
+    """The `changes` for a Guest with UEFI variables. Its firmware only halts."""
+    host.path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)
+    host.path(f"{SHARED}/vars.fd").write_bytes(bytes(4096))
+    return {"</os>": "<loader readonly='yes' type='pflash'>@DIR@/code.fd</loader>"
+                     "<nvram template='@DIR@/vars.fd'/></os>"}
+
+
 class Guest:
     """A counting guest. Its XML file, its console and its saved states are on /shared."""
 
@@ -169,8 +177,8 @@ class Guest:
 
     def states(self) -> list[str]:
         """The kinds of its files in StatePath, but for the mark that it has run, and the stamps."""
-        kinds = [path.suffix[1:] for path in self.living_host().path(self.state_path).iterdir()
-                 if not path.is_dir()]
+        kinds = [path.suffix[1:] for path in self.living_host().path(self.state_path).rglob("*")
+                 if not path.is_dir() and ".kept-" not in path.parent.name]
         return sorted(kind.partition("-")[0] for kind in kinds if kind not in ("ran", "disks"))
 
     def press(self, host: Host, letter: str) -> None:

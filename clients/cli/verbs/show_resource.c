@@ -128,6 +128,7 @@ int run_resource_show(struct cli *cli)
     if (value_get_array(r, "possible") != NULL)
         pairs_add(&t, "possible owners", text_field(a, r, "possible"));
     add_data_places(&t, r);
+    pairs_add_known(&t, "state directory", text_field(a, r, "state_directory"));
     pairs_add_known(&t, "alternative", text_field(a, r, "unused"));
     pairs_add_known(&t, "cannot run on", text_field(a, r, "refused"));
     pairs_add_known(&t, "type missing on", text_field(a, r, "type_missing_on"));

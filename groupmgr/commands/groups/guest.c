@@ -10,6 +10,7 @@
 #include "groupmgr/rules/calls/locking.h"
 #include "groupmgr/rules/dependency_order.h"
 #include "groupmgr/rules/providers.h"
+#include "groupmgr/state/digest.h"
 #include "groupmgr/state/kept_offline.h"
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/placement/refused_nodes.h"
@@ -20,6 +21,7 @@
 #include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/settings/property.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "groupmgr/state/transition.h"
 
 static uint32_t find_guest(struct cluster *c, const struct command *cmd, struct reply *reply,
@@ -108,7 +110,7 @@ static uint32_t check_identity(const struct resource_record *r, const struct gue
                       r->held->uuid);
     if (strcmp(r->held->domain, facts->domain) != 0 && guest_may_run(r))
         return refuse(reply, ERROR_RESOURCE_ONLINE,
-                      "the domain cannot be renamed while it may run: take %s offline first",
+                      "the domain cannot be renamed while it may run: shut %s down first",
                       r->resource.name);
     return 0;
 }
@@ -266,6 +268,12 @@ uint32_t apply_guest_claim(struct cluster *c, const struct command *cmd, struct 
     const struct node_record *owner = group_record(r->resource.group)->owner;
     const struct node_record *former = find_node(c, r->held->defined_on);
 
+    if (cmd->guest.has_directory) {
+        if (r->files == GUEST_FILES_UNKNOWN)
+            r->files = GUEST_FILES_DIRECTORY;
+        digest_touch(c, &r->tracked);
+        return 0;
+    }
     if (cmd->guest.gives_up) {
         give_up_claim(c, r, cmd);
         return 0;

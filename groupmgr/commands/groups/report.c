@@ -194,6 +194,14 @@ static void report_guest_use(struct cluster *c, struct resource_record *r,
     account_follow_guests(c, group_record(r->resource.group));
 }
 
+static void report_guest_files(struct cluster *c, struct resource_record *r, uint32_t files)
+{
+    if (!resource_runs(r) || files > GUEST_FILES_SAVED || strcmp(r->resource.type, GUEST_TYPE) != 0)
+        return;
+    r->files = files;
+    digest_touch(c, &r->tracked);
+}
+
 static void report_outcome(struct cluster *c, struct resource_record *r,
                            const struct report *report)
 {
@@ -267,6 +275,9 @@ static void report_count(struct cluster *c, struct resource_record *r, const str
         break;
     case REPORT_GUEST_USE:
         report_guest_use(c, r, report);
+        break;
+    case REPORT_GUEST_FILES:
+        report_guest_files(c, r, report->code);
         break;
     case REPORT_PROBED:
         maintenance_record_probe(c, r);

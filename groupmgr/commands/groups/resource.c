@@ -70,6 +70,7 @@ uint32_t apply_resource_create(struct cluster *c, const struct command *cmd, str
     r->resource.why = make_change_reason(c, CAUSE_CREATED);
     resource_properties_set(c, r, &cmd->settings.properties);
     disk_assign_group_tag(c, r);
+    state_paths_name_directory(c, r);
     promotion_attach(c, r);
     keep_new_resource_offline(c, r);
     resource_settings_changed(c, r);

@@ -6,6 +6,8 @@
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/snapshot/state_paths.h"
 
+/* Give the VM `r` its resource_guest_directory(). */
+void state_paths_name_directory(const struct cluster *c, struct resource_record *r);
 void state_paths_add(struct resource_record *r);
 /* Update the remembered StatePath values after `r` has left the state `from`. */
 void state_paths_on_state_change(struct resource_record *r, enum resource_state from);

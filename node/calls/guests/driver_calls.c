@@ -1,6 +1,7 @@
 /* Answers the calls with which the driver of a guest reads its definition, and hands in what was
  * edited in this node's libvirt: guest.local, guest.claim and guest.hand_in. */
 #include "base/error.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/calls/guests/call.h"
 #include "node/calls/guests/domain_xml.h"
 #include "node/calls/handlers.h"
@@ -31,6 +32,7 @@ static void answer_local(struct guest_call *call, const struct resource *r)
     sink_kv_str(s, "defined_on", node_name_or_empty(c, h != NULL ? h->defined_on : 0));
     sink_kv_str(s, "owner", node_name_or_empty(c, r->group->owner));
     sink_kv_bool(s, "released", resource_is_released_guest(r));
+    sink_kv_uint(s, "files", resource_guest_files(r));
     guest_call_answer(call, &result);
 }
 
@@ -51,6 +53,8 @@ static void submit_claim(struct guest_call *call, const struct resource *)
     cmd->guest.node = call->api->config.self;
     cmd->guest.force = value_is_true(call->params, "force");
     cmd->guest.gives_up = value_is_true(call->params, "give_up");
+    cmd->guest.has_directory = value_is_true(call->params, "has_directory") &&
+                               cluster_level(api_cluster(call->api)) >= GUEST_FILES_LEVEL;
     cmd->guest.base = cmd->guest.gives_up ? cluster_index(api_cluster(call->api)) : 0;
     guest_call_submit(call);
 }

@@ -65,6 +65,7 @@ struct local {
     bool notice_warns;
     uint32_t guest_memory_mib; /* Likewise. */
     char *guest_links;
+    uint32_t guest_files;
     const char *own_notice; /* See executor_set_resource_notice(). */
     bool seems_hung;        /* Set by hangs.c. */
     bool promoted, listens; /* As in struct monitor_resource. */
@@ -133,7 +134,7 @@ enum { LOCAL_SLOTS = 65536 };
 struct executor {
     struct replica *replica;
     struct relay *relay;
-    struct executor_observer observer; /* Zeroed: there is none. */
+    struct executor_observer observer;                               /* Zeroed: there is none. */
     bool (*begin_start_check)(const struct resource *r, void *data); /* NULL: there is none. */
     void *start_check;
     uint32_t self;
@@ -148,13 +149,13 @@ struct executor {
     struct local *locals;           /* By id. */
     struct observed *observed;      /* By id: data.c. */
     struct mounts *mounts;
-    uint16_t in_slot[LOCAL_SLOTS];  /* Number of locals for each value of id % LOCAL_SLOTS. */
-    unsigned held;                  /* Number of locals whose start waits for a provider. */
-    unsigned owing;                 /* Number of locals that owe an outcome. */
-    unsigned ailing;                /* Number of locals that have failed in maintenance. */
-    unsigned suspended;             /* Number of locals that are suspended. */
-    uint64_t resumptions;           /* See executor_resumption_count(). */
-    enum cause lapse;               /* See executor_set_lease_expiry_cause(). */
+    uint16_t in_slot[LOCAL_SLOTS]; /* Number of locals for each value of id % LOCAL_SLOTS. */
+    unsigned held;                 /* Number of locals whose start waits for a provider. */
+    unsigned owing;                /* Number of locals that owe an outcome. */
+    unsigned ailing;               /* Number of locals that have failed in maintenance. */
+    unsigned suspended;            /* Number of locals that are suspended. */
+    uint64_t resumptions;          /* See executor_resumption_count(). */
+    enum cause lapse;              /* See executor_set_lease_expiry_cause(). */
     uint64_t walk;        /* Counts the calls of executor_provider_failed_in_maintenance(). */
     unsigned obstacles;   /* Number of locals whose end waits for something. */
     uint64_t running;     /* A resource that ran at the last executor_is_idle(); 0:

@@ -1,8 +1,11 @@
 #include "node/services/executor/guest_move.h"
 
+#include <string.h>
+
 #include "base/proplist.h"
 #include "groupmgr/state/placement/move_check.h"
 #include "groupmgr/state/resources/held_guest.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/services/executor/stop_timeouts.h"
 #include "resources/schema/given_vm.h"
 #include "resources/schema/types.h"
@@ -35,4 +38,22 @@ bool guest_move_keeps_memory(const struct resource *r, const struct group *movin
         proplist_value_dword(&found.value, &action) == 0)
         return action == ACTION_SAVE || action >= ACTION_MIGRATE;
     return properties_keep_memory(t, r);
+}
+
+static struct value text_item(const char *text)
+{
+    return (struct value){.type = VALUE_STR, .str = text, .len = (uint32_t)strlen(text)};
+}
+
+struct value guest_list_state_paths(const struct resource *r, struct arena *a)
+{
+    const struct guest_directory directory = resource_guest_directory(r);
+    struct value *items = arena_alloc(a, (STATE_PATHS_MAX + 1) * sizeof *items);
+    uint32_t count = 0;
+
+    for (const char *path; (path = resource_state_path(r, count)) != nullptr;)
+        items[count++] = text_item(path);
+    if (directory.name[0] != '\0')
+        items[count++] = text_item(arena_strdup(a, directory.name));
+    return (struct value){.type = VALUE_ARRAY, .items = items, .len = count};
 }

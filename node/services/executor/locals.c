@@ -114,6 +114,7 @@ void local_update_from_monitor(struct executor *x, const struct monitor_resource
     l->notice = xstrdup(m->notice);
     l->notice_warns = m->notice_warns;
     l->guest_memory_mib = m->guest_memory_mib;
+    l->guest_files = m->guest_files;
     free(l->guest_links);
     l->guest_links = xstrdup(m->guest_links);
     l->guard = m->disk.guard;

@@ -12,6 +12,7 @@
 #include "net/address.h"
 #include "net/message.h"
 #include "node/services/executor/executor_private.h"
+#include "node/services/executor/guest_move.h"
 #include "node/services/executor/stop_timeouts.h"
 
 static const struct bytes *write_properties(const struct resource *r, struct message *m)
@@ -81,17 +82,6 @@ void executor_tell_instructions(struct executor *x, struct local *l, const struc
     monitor_instruct(x->monitor, r->id, &order);
 }
 
-/* Get the list of groupmgr/state/snapshot/state_paths.h as an array, which borrows `items`. */
-static struct value state_paths_of(const struct resource *r, struct value items[STATE_PATHS_MAX])
-{
-    struct value list = {.type = VALUE_ARRAY, .items = items};
-
-    for (const char *path; (path = resource_state_path(r, list.len)) != NULL; list.len++)
-        items[list.len] =
-            (struct value){.type = VALUE_STR, .str = path, .len = (uint32_t)strlen(path)};
-    return list;
-}
-
 void executor_order_online(struct executor *x, struct local *l, const struct resource *r)
 {
     const struct operation *op = &r->group->operation;
@@ -99,9 +89,8 @@ void executor_order_online(struct executor *x, struct local *l, const struct res
      */
     bool runs =
         operation_runs(op) && op->kind != OPERATION_FAILOVER && !resource_is_being_probed(r);
-    struct value paths[STATE_PATHS_MAX];
-    const struct value state_paths = state_paths_of(r, paths);
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
+    const struct value state_paths = guest_list_state_paths(r, &a);
     struct message properties;
 
     struct monitor_order order = {

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "groupmgr/state/placement/group_dependencies.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/peers/relay/relay.h"
 #include "node/services/executor/executor_private.h"
 
@@ -197,7 +198,14 @@ bool local_report(struct executor *x, struct local *l, enum report_event event, 
     /* Report a clone instance's role and notify support in the command that first shows it running
      * (REPORT_ONLINE, or a refused stop after an interrupted start), so that none is lost alone. */
     bool has_facts = says_it_runs && (l->listens || l->promoted);
-    executor_enqueue_data_places(x, l, has_facts ? 3 : 1);
+    bool has_files = is_outcome_event(event) && l->guest_files != GUEST_FILES_UNKNOWN &&
+                     l->operation == operation &&
+                     cluster_level(executor_state(x)) >= GUEST_FILES_LEVEL;
+
+    executor_enqueue_data_places(x, l, (has_facts ? 3U : 1U) + has_files);
+    if (has_files)
+        local_enqueue_report(
+            x, l, (struct report){l->id, operation, REPORT_GUEST_FILES, l->guest_files, nullptr});
     if (has_facts && l->listens)
         local_enqueue_report(x, l, (struct report){l->id, operation, REPORT_LISTENS, 0, NULL});
     if (has_facts && l->promoted)

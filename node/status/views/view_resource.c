@@ -12,6 +12,7 @@
 #include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/held_guest.h"
 #include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/checks/standby.h"
 #include "node/services/executor/executor.h"
 #include "node/services/readiness.h"
@@ -320,6 +321,9 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
                     : resource_is_kept_offline(r)    ? "stays-offline"
                                                      : NULL);
         view_number_or_nil("definition_version", resource_definition_version(r), s);
+        const struct guest_directory directory = resource_guest_directory(r);
+
+        sink_kv_str(s, "state_directory", directory.name[0] != '\0' ? directory.name : nullptr);
         view_resource_properties(t, r, s);
         view_pending(t, run, s);
         view_own_defaults(r, s);

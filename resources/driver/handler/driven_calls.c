@@ -246,6 +246,8 @@ static void dispatch_message(struct handler *h, const struct driver_message *m)
         events->embedded(m->value != 0, m->text, h->context->data);
     } else if (m->news == DRIVER_GUEST_USE) {
         events->guest_use(m->value, m->text, h->context->data);
+    } else if (m->news == DRIVER_GUEST_FILES) {
+        events->guest_files(m->value, h->context->data);
     } else if (m->news == DRIVER_LOCKED) {
         events->locked(m->value != 0 ? m->text : NULL, h->context->data);
     } else if (m->news == DRIVER_NOTICE && m->value < DRIVER_TOPICS) {

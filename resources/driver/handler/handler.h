@@ -74,6 +74,7 @@ struct handler_events {
     void (*embedded)(bool failed, const char *text, void *data);
     /* Report what a guest uses of its host: see driver_report_guest_use(). */
     void (*guest_use)(uint32_t memory_mib, const char *links, void *data);
+    void (*guest_files)(uint32_t files, void *data); /* See driver_report_guest_files(). */
     /* Answers looks_alive() and is_alive(); `text` says what is wrong. */
     void (*alive)(bool alive, const char *text, void *data);
     /* Answers a control() that has returned false. */
@@ -103,20 +104,20 @@ struct handler_events {
 /* The context of one run. Borrowed until close() returns. */
 struct handler_context {
     uv_loop_t *loop;
-    struct guardians *guardians; /* For types that run processes. */
+    struct guardians *guardians;  /* For types that run processes. */
     struct resource_clock *clock; /* For every time limit that fails or kills something. */
-    const char *dir;             /* The monitor's directory. */
+    const char *dir;              /* The monitor's directory. */
     const char *node;
     const char *group;
     const char *resource;
     uint64_t id;
-    uint64_t identity;  /* For the guardian's plan. */
-    uint64_t token;     /* Fencing token of the group. */
-    uint64_t run;       /* A number that rises with each start of the resource. */
-    uint64_t last_run;  /* The last `run` that came online, or 0: resource_last_run_number(). */
+    uint64_t identity;    /* For the guardian's plan. */
+    uint64_t token;       /* Fencing token of the group. */
+    uint64_t run;         /* A number that rises with each start of the resource. */
+    uint64_t last_run;    /* The last `run` that came online, or 0: resource_last_run_number(). */
     bool only_if_running; /* online() only takes over a service that runs already. */
-    const char *cgroup; /* Path of a cgroup that this run may make; NULL: none. */
-    uint32_t budget_ms; /* Time to stop the resource after lease expiry; 0: at once. */
+    const char *cgroup;   /* Path of a cgroup that this run may make; NULL: none. */
+    uint32_t budget_ms;   /* Time to stop the resource after lease expiry; 0: at once. */
     /* When the monitor kills the resource, counted from the end of the lease; at most `budget_ms`.
      */
     uint32_t kill_after_ms;
@@ -147,7 +148,7 @@ struct handler_context {
     bool was_ready; /* The run has come online: after HANDLER_ONLINE, and its readiness check. */
     bool unwatched; /* The resource is in maintenance: a handler's own checks must not fail it. */
     bool client_locked; /* An operator or a service has locked the resource. */
-    bool suspended; /* From suspend() until RESUMED: likewise. */
+    bool suspended;     /* From suspend() until RESUMED: likewise. */
     const struct handler_events *events;
     void *data; /* For the events. */
 };
@@ -156,8 +157,8 @@ struct handler_context {
  * if there are none, and are borrowed during the call: a handler looks for the
  * names it knows and ignores the rest. */
 struct handler_ops {
-    const char *type; /* Canonical name of the type; NULL: all types with a driver. */
-    bool takes_over;  /* online() heeds the context's `only_if_running`. */
+    const char *type;    /* Canonical name of the type; NULL: all types with a driver. */
+    bool takes_over;     /* online() heeds the context's `only_if_running`. */
     bool cannot_release; /* offline() ignores the context's `releases`. */
     /* Never fails: errors are reported when the resource goes online. */
     struct handler *(*open)(const struct handler_context *context);

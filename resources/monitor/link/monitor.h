@@ -74,6 +74,7 @@ struct monitor_resource {
     uint64_t notified;         /* The last number of monitor_notify() that is done. */
     uint32_t guest_memory_mib; /* What the guest of this run uses of its host; 0: not reported. */
     const char *guest_links;   /* Names of network devices, between spaces; may be NULL. */
+    uint32_t guest_files;      /* The enum guest_files that was reported during `operation`. */
 };
 
 enum { MONITOR_OBSTACLE_BYTES_MAX = 800, MONITOR_NOTICE_BYTES_MAX = 800 };

@@ -239,6 +239,8 @@ void monitor_resource_write(const struct monitor_resource *r, struct sink *s)
         sink_kv_str(s, "unsuspendable", r->unsuspendable);
     if (r->guest_memory_mib != 0)
         sink_kv_uint(s, "guest_memory", r->guest_memory_mib);
+    if (r->guest_files != 0)
+        sink_kv_uint(s, "guest_files", r->guest_files);
     if (r->guest_links != NULL)
         sink_kv_str(s, "guest_links", r->guest_links);
     if (r->listens)
@@ -307,6 +309,7 @@ uint32_t monitor_resource_read(const struct value *v, struct monitor_resource *r
     value_get_u32(v, "suspended_ms", &r.suspended_ms);
     value_get_str(v, "unsuspendable", MONITOR_OBSTACLE_BYTES_MAX, &r.unsuspendable);
     value_get_u32(v, "guest_memory", &r.guest_memory_mib);
+    value_get_u32(v, "guest_files", &r.guest_files);
     value_get_str(v, "guest_links", MONITOR_NOTICE_BYTES_MAX, &r.guest_links);
     value_get_bool(v, "ended", &r.ended);
     value_get_bool(v, "promoted", &r.promoted);

@@ -51,7 +51,7 @@
  *               refusal, embedded, unwatched, ended, state_lost, obstacle, notice, notice_warns,
  *               ailing, guard, guard_flags, guard_why, suspended, suspended_ms, unsuspendable,
  *               probing, lock_reason, continues, guardian, client_locked, guest_memory,
- *               guest_links}
+ *               guest_links, guest_files}
  *              and of a copy: {promoted, listens, notified}
  *                                             from `refusal` on only if not 0, false or NULL
  *

@@ -9,8 +9,10 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/format/xml.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "resources/driver/claim.h"
 #include "resources/schema/given_vm.h"
 #include "resources/types/vm/file.h"
@@ -39,6 +41,10 @@ void guest_init(struct guest *g, struct driver *d)
 
     *g = (struct guest){.driver = d, .uri = is_local ? uri : NULL, .qemu.fd = -1};
     g->is_from_file = driver_text(d, "Domain")[0] == '/';
+    g->files = (enum guest_files)value_number(d->question, "guest_files");
+    VALUE_EACH (path, d->state_paths)
+        if (text_starts_with(path->str, GUEST_DIRECTORY_PREFIX))
+            g->directory = path->str;
     if (g->uri == NULL)
         return;
     driver_watch_fd(watch_start(g->uri));
@@ -101,14 +107,34 @@ bool guest_add_undo_record(const struct guest *g, enum undo_kind kind)
     return holds_add(g->driver->holds, &undo);
 }
 
+struct state guest_state_in(const struct guest *g, const char *state_path)
+{
+    struct driver *d = g->driver;
+    struct state s = {.dir = state_path, .guest = g->name, .token = d->token, .arena = &d->call};
+
+    if (g->directory != nullptr && state_path[0] == '/') {
+        s.dir = arena_printf(s.arena, "%s/%s", state_path, g->directory);
+        s.guest = "guest";
+    }
+    return s;
+}
+
 struct state guest_state_dir(const struct guest *g, const struct value *properties)
 {
     struct driver *d = g->driver;
 
-    return (struct state){.dir = type_get_text(d->type, properties, "StatePath", &d->call),
-                          .guest = g->name,
-                          .token = d->token,
-                          .arena = &d->call};
+    return guest_state_in(g, type_get_text(d->type, properties, "StatePath", &d->call));
+}
+
+bool guest_create_directory(const struct guest *g, const struct value *properties)
+{
+    const struct state s = guest_state_dir(g, properties);
+
+    if (g->directory == nullptr || s.dir[0] != '/')
+        return true;
+    driver_progress(CONNECTION_CALL_MS, "the directory %s", s.dir);
+    return mkdir(s.dir, 0711) == 0 ? file_sync(arena_printf(s.arena, "%s/..", s.dir))
+                                   : errno == EEXIST;
 }
 
 /* -------------------------------------------------- the cluster's definition */
@@ -124,6 +150,8 @@ void guest_read_held(struct guest *g)
 {
     const struct held_answer answer = held_query_replica(g->driver->id, &g->driver->call);
 
+    if (answer.code == 0)
+        g->files = answer.held.files;
     if (answer.code == 0 && answer.held.version > g->held_version)
         guest_set_held(g, answer.held.version, answer.held.xml);
 }

@@ -20,6 +20,9 @@ struct guest {
     const char *name;  /* The guest's name in libvirt; NULL: not known yet. */
     bool is_from_file; /* Domain names an XML file. */
     struct qemu qemu;  /* The QEMU process; open only if it has a cleanup record. */
+    /* The name of the guest's directory in StatePath; NULL: the run began below level 8. */
+    const char *directory;
+    enum guest_files files; /* As the cluster has last said. */
     /* The cluster's definition when it was last read, and its version; 0: it held none. Owned. */
     char *held_xml;
     uint64_t held_version;
@@ -79,8 +82,13 @@ enum { UNDO_LIMIT_MS = 60000 };
 /* Add a HOLD_UNDO for the guest, whose name must be known. Returns as holds_add(). */
 bool guest_add_undo_record(const struct guest *g, enum undo_kind kind);
 
-/* Get a handle for the guest's files in the StatePath of `properties`; `dir` is "" if unset. */
+/* Get a handle for the guest's files in `state_path`; `dir` is "" if that is "". */
+struct state guest_state_in(const struct guest *g, const char *state_path);
+/* Likewise, for the StatePath of `properties`. */
 struct state guest_state_dir(const struct guest *g, const struct value *properties);
+/* Create the guest's directory in the StatePath of `properties`, but never StatePath itself.
+ * Returns false, with errno, if the guest needs that directory and it is still missing. */
+bool guest_create_directory(const struct guest *g, const struct value *properties);
 
 /* A ticket is a number that identifies one live migration. It travels in the guest's XML. */
 #define TICKET_NAMESPACE "urn:holdfast:migration"

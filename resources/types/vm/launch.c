@@ -25,16 +25,6 @@ static const char *resource_id(struct driver *d)
     return arena_printf(&d->call, "%" PRIu64, d->id);
 }
 
-/* Both resource id and UUID must differ: a resource may be recreated, and UUIDs vary by node. */
-static bool record_is_of_other_guest(struct driver *d, const struct devices *devices)
-{
-    const char *uuid = xml_text(xml_find(devices->definition, "uuid"));
-
-    return !xml_is(devices->record, "resource", "") &&
-           !xml_is(devices->record, "resource", resource_id(d)) && uuid[0] != '\0' &&
-           strcasecmp(xml_get(devices->record, "uuid"), uuid) != 0;
-}
-
 struct launch launch_read_definition(const struct resumption *r)
 {
     struct driver *d = r->guest->driver;
@@ -52,16 +42,35 @@ struct launch launch_read_definition(const struct resumption *r)
     if (l.devices.record == NULL) {
         l.unread = arena_printf(&d->call, "cannot read %s/" KEPT_RECORD ": %s", l.kept.path,
                                 strerror(errno));
-    } else if (record_is_of_other_guest(d, &l.devices)) {
-        l.foreign = l.kept.path;
-        l.kept.path = NULL;
+        l.devices.record = read_device_record(NULL, &d->call);
     } else if (!xml_is(l.devices.record, "resource", resource_id(d)) &&
                !xml_is(l.devices.record, DEVICES_VERSION, "")) {
-        xml_set_attribute(l.devices.record, DEVICES_VERSION, ""); /* It is of another resource. */
+        /* An operator has brought the record from another resource. */
+        xml_set_attribute(l.devices.record, DEVICES_VERSION, "");
     }
-    if (l.unread != NULL || l.foreign != NULL)
-        l.devices.record = read_device_record(NULL, &d->call);
     return l;
+}
+
+bool launch_lacks_directory(const struct launch *l, const struct resumption *r)
+{
+    const struct driver *d = l->guest->driver;
+    /* The order of the start shows a former run even if the daemon does not answer. */
+    bool is_recorded = l->guest->files != GUEST_FILES_UNKNOWN ||
+                       (d->last_run != 0 && d->state_paths != nullptr && d->state_paths->len > 0 &&
+                        d->state_paths->items[0].str[0] == '/');
+    bool has_records = l->kept.path != nullptr && !l->kept.has_gap;
+
+    return is_recorded && r->unseen != nullptr && r->source == nullptr &&
+           (!has_records || l->guest->files == GUEST_FILES_SAVED);
+}
+
+enum driver_outcome launch_refuse_unseen_directory(const struct resumption *r)
+{
+    return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
+                             "this node does not see the guest's directory %s; mount its storage. "
+                             "If that is lost, create the directory: the guest then boots without "
+                             "its saved memory, UEFI variables and TPM state",
+                             r->unseen);
 }
 
 static const char *mac_of(const struct xml *interface)
@@ -268,7 +277,8 @@ static enum driver_outcome fail_to_create(const struct launch *l, enum transfer_
     if (saved != NULL)
         return driver_fail(
             ERROR_RESOURCE_FAILED,
-            "cannot restore the guest: %s; its state is kept: remove %s to cold boot the guest",
+            "cannot restore the guest: %s; its state is kept in %s: to boot without it, use --set "
+            "vm=discard-state",
             error, saved);
     if (result == TRANSFER_LOCKED)
         return driver_fail(
@@ -344,15 +354,15 @@ static enum driver_outcome create_guest(const struct launch *l, struct xml *doma
     return result == TRANSFER_DONE ? DRIVER_DONE : fail_to_create(l, result, saved, error);
 }
 
-/* The saved state names the former image. After a snapshot, the guest would overwrite that. */
-static enum driver_outcome refuse_replaced_disk(const struct guest *g, const char *path)
+static enum driver_outcome refuse_changed_guest(const struct guest *g, const char *what,
+                                                const char *value, const char *cause)
 {
     return driver_set_answer(
         DRIVER_NOWHERE, ERROR_INVALID_STATE,
-        "the guest was saved with the disk %s, which a snapshot or an edit has replaced since; the "
+        "the guest was saved with the %s %s, which %s or an edit has replaced since; the "
         "state is kept: undo that change, or boot without the state: holdfast resource online "
         "--set vm=discard-state %s",
-        path, shell_operand(g->driver->resource).text);
+        what, value, cause, shell_operand(g->driver->resource).text);
 }
 
 enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved)
@@ -368,8 +378,10 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
             &g->driver->call);
         const char *replaced = devices_find_disk_replaced_while_off(&l->devices, domain);
 
-        if (replaced != NULL)
-            return refuse_replaced_disk(g, replaced);
+        if (domain != nullptr && strcmp(xml_text(xml_find(domain, "name")), g->name) != 0)
+            return refuse_changed_guest(g, "name", xml_text(xml_find(domain, "name")), "a rename");
+        if (replaced != NULL) /* The guest would overwrite the image below the snapshot. */
+            return refuse_changed_guest(g, "disk", replaced, "a snapshot");
         return domain != NULL
                    ? create_guest(l, domain, saved)
                    : fail_to_create(l, TRANSFER_FAILED, saved,
@@ -412,8 +424,10 @@ enum driver_outcome take_over_boot_state_dir(struct launch *l)
     const char *path = boot_state_dir_path(l->guest, d->properties);
 
     driver_progress(CONNECTION_CALL_MS, "the directory %s", path);
-    if (l->foreign != NULL)
-        rename(l->foreign, arena_printf(&d->call, "%s-aside", l->foreign));
+    if (!guest_create_directory(l->guest, d->properties))
+        return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno),
+                                 "cannot create %s: %s; make StatePath writable",
+                                 guest_state_dir(l->guest, d->properties).dir, strerror(errno));
     if (!boot_state_dir_move(l->kept.path, path, &d->call) && l->kept.path != NULL)
         return driver_set_answer(DRIVER_NOT_HERE, error_from_errno(errno),
                                  "cannot move %s to %s: %s; make it writable", l->kept.path, path,

@@ -10,12 +10,16 @@ struct launch {
     struct guest *guest;
     struct kept kept;
     struct devices devices;
-    const char *foreign; /* The directory of an earlier guest with the same name; NULL: none. */
-    const char *unread;  /* Why the device record cannot be read; NULL: it can. */
+    const char *unread; /* Why the device record cannot be read; NULL: it can. */
 };
 
 /* Read the XML definition and the device record of a guest after its lookup. Changes nothing. */
 struct launch launch_read_definition(const struct resumption *r);
+/* Return whether the cluster knows of a directory that `r->unseen` may be, and this node has found
+ * neither the guest's state nor its newest records elsewhere: invariant 2 of resumption.h. */
+bool launch_lacks_directory(const struct launch *l, const struct resumption *r);
+/* Refuse a start for that reason. */
+enum driver_outcome launch_refuse_unseen_directory(const struct resumption *r);
 /* Get the XML for a boot: the definition, with the recorded devices, UUID and MAC addresses. NULL
  * if there is no definition. `ret_changes` is as for devices_apply_to_definition(). */
 struct xml *launch_compose_definition(const struct launch *l, const char **ret_changes);
@@ -24,7 +28,7 @@ struct xml *launch_compose_definition(const struct launch *l, const char **ret_c
 const char *launch_restore_firmware(const struct launch *l, const struct xml *domain);
 /* Boot the guest, or restore it from the state `saved` unless that is NULL. */
 enum driver_outcome launch_guest_paused(const struct launch *l, const char *saved);
-/* Rename the guest's GUEST.kept-* directory for this run. */
+/* Create the guest's directory if it is new, and rename its GUEST.kept-* for this run. */
 enum driver_outcome take_over_boot_state_dir(struct launch *l);
 /* Write the record of the guest's devices there. On failure, the recorder retries and warns. */
 void launch_record_devices(const struct launch *l, enum guest_event event);

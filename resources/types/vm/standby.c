@@ -169,7 +169,7 @@ static enum driver_outcome parse_input_xml(struct driver *d, const char *key, st
 
 /* `written` is the definition as an administrator has written it; NULL if it is libvirt's output.
  */
-static enum driver_outcome check_next_start(const struct guest *g, const struct xml *next_boot,
+static enum driver_outcome check_next_start(struct guest *g, const struct xml *next_boot,
                                             const struct xml *written)
 {
     struct driver *d = g->driver;
@@ -192,14 +192,9 @@ static enum driver_outcome check_next_start(const struct guest *g, const struct 
 }
 
 /* An old copy of the XML names the image that a snapshot has since made a backing file. */
-static enum driver_outcome check_keeps_overlays(struct guest *g)
+static enum driver_outcome check_keeps_overlays(const struct launch *l)
 {
-    struct resumption from;
-
-    guest_set_held(g, UINT64_MAX, input_text(g->driver, "definition"));
-    resumption_list_dirs(g, &from);
-    const struct launch l = launch_read_definition(&from);
-    const char *overlay = devices_find_lost_overlay(&l.devices);
+    const char *overlay = devices_find_lost_overlay(&l->devices);
 
     if (overlay == NULL)
         return DRIVER_DONE;
@@ -209,24 +204,40 @@ static enum driver_outcome check_keeps_overlays(struct guest *g)
                        overlay);
 }
 
+/* A resource of the group may mount StatePath only before the start. */
+static bool report_if_directory_unseen(const struct launch *l, const struct resumption *from)
+{
+    if (!launch_lacks_directory(l, from) ||
+        driver_provider_may_create(l->guest->driver, from->unseen))
+        return false;
+    launch_refuse_unseen_directory(from);
+    return true;
+}
+
 /* This node's libvirt need not know the guest. */
 static enum driver_outcome check_given_definition(struct guest *g)
 {
+    struct resumption from;
     struct xml *definition;
 
     if (parse_input_xml(g->driver, "definition", &definition) != DRIVER_DONE)
         return DRIVER_NOT_HERE;
     g->name = arena_strdup(&g->driver->arena, xml_text(xml_find(definition, "name")));
+    guest_set_held(g, UINT64_MAX, input_text(g->driver, "definition"));
+    resumption_read(g, nullptr, &from);
+    const struct launch l = launch_read_definition(&from);
+    bool is_proposed = value_is_true(g->driver->question, "proposed");
+
+    if (!is_proposed && report_if_directory_unseen(&l, &from))
+        return DRIVER_NOT_HERE;
     enum driver_outcome outcome = check_next_start(g, definition, definition);
 
-    return outcome == DRIVER_DONE && value_is_true(g->driver->question, "proposed")
-               ? check_keeps_overlays(g)
-               : outcome;
+    return outcome == DRIVER_DONE && is_proposed ? check_keeps_overlays(&l) : outcome;
 }
 
 static enum driver_outcome check_own_definition(struct guest *g)
 {
-    struct resumption from = {.guest = g, .dir_count = 1};
+    struct resumption from;
     const char *given = driver_text(g->driver, "Domain");
     char error[CONNECTION_ERROR_BYTES];
 
@@ -239,9 +250,11 @@ static enum driver_outcome check_own_definition(struct guest *g)
         return report_libvirtd_unreachable(g->driver, error);
     if (g->domain == NULL && !g->is_from_file)
         return driver_provider_may_create(g->driver, NULL) ? DRIVER_DONE : guest_fail_undefined(g);
-    from.dirs[0] = guest_state_dir(g, g->driver->properties);
+    resumption_read(g, nullptr, &from);
     const struct launch l = launch_read_definition(&from);
 
+    if (report_if_directory_unseen(&l, &from))
+        return DRIVER_NOT_HERE;
     return check_next_start(g, launch_compose_definition(&l, NULL),
                             g->is_from_file ? l.devices.definition : NULL);
 }

@@ -352,20 +352,16 @@ static bool is_fresh_boot(const struct start *s)
 static enum driver_outcome resume_paused_guest(struct start *s)
 {
     struct guest *g = s->guest;
-    const char *loss = describe_memory_loss(s), *aside = NULL;
-    enum driver_outcome outcome = set_aside_former_guest_states(&s->from, &aside);
+    const char *loss = describe_memory_loss(s);
+    enum driver_outcome outcome = loss == nullptr ? set_resuming_marker(&s->from) : DRIVER_DONE;
     char error[CONNECTION_ERROR_BYTES];
     bool boots = is_fresh_boot(s);
     int state;
 
-    if (outcome == DRIVER_DONE && loss == NULL)
-        outcome = set_resuming_marker(&s->from);
     if (outcome == DRIVER_DONE && !s->is_taken_over)
         outcome = take_over_boot_state_dir(&s->launch);
     if (outcome == DRIVER_DONE && boots)
         launch_record_devices(&s->launch, GUEST_BOOTED);
-    if (aside != NULL)
-        loss = arena_printf(&g->driver->call, "%s; %s", loss != NULL ? loss : s->how, aside);
     if (outcome == DRIVER_DONE)
         outcome = invalidate_saved_state(&s->from, loss);
     if (outcome != DRIVER_DONE)
@@ -405,6 +401,48 @@ static void skip_saved_state(struct start *s)
     s->from.files = (struct state_files){0};
 }
 
+static enum driver_outcome read_definition_and_records(struct start *s)
+{
+    s->launch = launch_read_definition(&s->from);
+    return launch_lacks_directory(&s->launch, &s->from) ? launch_refuse_unseen_directory(&s->from)
+                                                        : DRIVER_DONE;
+}
+
+/* An operator has replaced the directory, or has removed files from it. */
+static bool lacks_recorded_files(const struct start *s)
+{
+    const struct guest *g = s->guest;
+
+    if (g->files == GUEST_FILES_SAVED && !s->is_repeated)
+        return s->from.source == nullptr;
+    return g->files != GUEST_FILES_UNKNOWN && g->driver->last_run != 0 && !s->from.is_known &&
+           s->from.source == nullptr && (s->launch.kept.path == nullptr || s->launch.kept.has_gap);
+}
+
+static enum driver_outcome find_files(struct start *s)
+{
+    struct guest *g = s->guest;
+    enum driver_outcome outcome = find_saved_state_to_resume(g, nullptr, &s->from);
+
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    /* STORED(0.5.0): the state of a renamed guest is under its former name. */
+    const char *former_name = launch_read_definition(&s->from).kept.former_name;
+
+    if (former_name != nullptr)
+        outcome = find_saved_state_to_resume(g, former_name, &s->from);
+    if (outcome == DRIVER_DONE)
+        outcome = read_definition_and_records(s);
+    if (outcome != DRIVER_DONE)
+        return outcome;
+    if (s->from.files.newest[STATE_SAVED].path != nullptr)
+        driver_report_guest_files(GUEST_FILES_SAVED);
+    if (s->from.loss == nullptr && lacks_recorded_files(s))
+        s->from.loss = "StatePath has no files from the guest's last run; check that it is "
+                       "mounted, and that all nodes share it";
+    return DRIVER_DONE;
+}
+
 static enum driver_outcome start_or_take_over(struct start *s)
 {
     struct guest *g = s->guest;
@@ -416,18 +454,16 @@ static enum driver_outcome start_or_take_over(struct start *s)
     guest_read_held(g);
     s->may_run_unheld = guest_state(g, NULL) != VIR_DOMAIN_PAUSED;
     s->is_repeated = g->qemu.fd >= 0;
-    outcome = find_saved_state_to_resume(g, &s->from);
+    outcome = find_files(s);
     if (outcome == DRIVER_DONE && is_told_to_discard_state(g->driver))
         skip_saved_state(s);
-    if (outcome == DRIVER_DONE)
-        s->launch = launch_read_definition(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = handle_existing_guest(s);
     /* A guest that was migrated here is paused, and gets its definition once it runs. */
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = handover_fetch_definition(g);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0 && g->held_version != 0)
-        s->launch = launch_read_definition(&s->from);
+        outcome = read_definition_and_records(s);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
         outcome = recover_guest_from_migration(&s->from);
     if (outcome == DRIVER_DONE && g->qemu.fd < 0)
@@ -490,7 +526,7 @@ bool guest_adopt_new_process(struct guest *g)
     if (had_one && !qemu_is_process(&q, &old))
         holds_drop_one_record(holds, &old);
     watch_on_guest_resumed(true);
-    if (guest_look_up(g, error) && find_saved_state_to_resume(g, &from) == DRIVER_DONE) {
+    if (guest_look_up(g, error) && find_saved_state_to_resume(g, nullptr, &from) == DRIVER_DONE) {
         guest_read_held(g);
         struct launch launch = launch_read_definition(&from);
 
@@ -505,7 +541,7 @@ bool guest_finish_interrupted_start(struct guest *g)
     struct resumption from;
 
     return g->qemu.fd >= 0 && holds_lease_expiry_ms(g->driver->holds) == 0 &&
-           find_saved_state_to_resume(g, &from) == DRIVER_DONE && from.is_under_way &&
+           find_saved_state_to_resume(g, nullptr, &from) == DRIVER_DONE && from.is_under_way &&
            guest_start(g) == DRIVER_DONE;
 }
 
@@ -543,6 +579,6 @@ void guest_undo_start(struct guest *g)
     holds_drop(holds, HOLD_UNDO);
     /* Without a lease, the saved state may be another node's by now. */
     if (undo.undo.note == UNDO_OWN_RESTORE && holds_lease_expiry_ms(holds) == 0 &&
-        find_saved_state_to_resume(g, &from) == DRIVER_DONE)
+        find_saved_state_to_resume(g, nullptr, &from) == DRIVER_DONE)
         disk_stamps_renew(&from);
 }

@@ -104,43 +104,6 @@ bool state_read_files(const struct state *s, struct state_files *ret)
     return true;
 }
 
-/* Get the guest of a file that is named GUEST.TOKEN.ran; NULL for any other file. */
-static const char *guest_name_from_run_marker(const struct state *s, const char *name)
-{
-    const char *kind = strrchr(name, '.'), *token;
-
-    if (kind == NULL || strcmp(kind + 1, kind_names[STATE_RAN]) != 0)
-        return NULL;
-    token = memrchr(name, '.', (size_t)(kind - name));
-    return token != NULL ? arena_strndup(s->arena, name, (size_t)(token - name)) : NULL;
-}
-
-bool state_list_other_guests(const struct state *s, const struct state_guest **ret)
-{
-    DIR *dir = opendir(s->dir);
-    const struct state_guest *first = NULL;
-    const struct dirent *found;
-    int error;
-
-    if (dir == NULL)
-        return false;
-    while (errno = 0, (found = readdir(dir)) != NULL) {
-        const char *name = guest_name_from_run_marker(s, found->d_name);
-        struct state_guest *guest;
-
-        if (name == NULL || strcmp(name, s->guest) == 0)
-            continue;
-        guest = arena_alloc(s->arena, sizeof *guest);
-        *guest = (struct state_guest){name, first};
-        first = guest;
-    }
-    error = errno;
-    closedir(dir);
-    errno = error;
-    *ret = first;
-    return error == 0;
-}
-
 /* Create the `ran` marker before listing the files: of two owners that do this at once, the earlier
  * one sees the later one's marker, or the later one removes the earlier one's files. */
 bool state_mark_guest_running(const struct state *s, const char *note)

@@ -1,5 +1,5 @@
-/* The directory StatePath, which all nodes share. Its files are named GUEST.TOKEN.KIND, after the
- * fencing token of the owner that made them:
+/* The guest's directory in StatePath (resumption.h), which all nodes share. Its files are named
+ * guest.TOKEN.KIND, after the fencing token of the owner that made them:
  *
  *   ran             the guest may have run under this token; its note: resumption.c
  *   stopping        the guest is to keep its memory through a stop that has begun; if it has not,
@@ -10,7 +10,7 @@
  *   disks           what the guest's disks were like when it was saved: disk_stamps.h
  *   moving-TICKET   a live migration has begun; the note is its target (migration/route.h)
  *   moved-TICKET    it has succeeded: the paused copy that carries TICKET is the guest
- *   aside           what was `saved` or `moved` when Domain was changed; never resumed
+ *   aside           STORED(0.5.0): the state of a former Domain; never resumed
  *
  * Invariant: a guest is resumed only from the last instant at which it ran. An older state does not
  * fit the guest's disks and would corrupt them, and libvirt restores any file any number of times.
@@ -59,18 +59,11 @@ struct state_files {
     const char *later; /* A file with a higher fencing token than this owner's; NULL: none. */
 };
 
-struct state_guest {
-    const char *name;
-    const struct state_guest *next;
-};
-
 bool state_read_files(const struct state *s, struct state_files *ret);
-/* List the other guests that have a GUEST.TOKEN.ran file in the StatePath directory. */
-bool state_list_other_guests(const struct state *s, const struct state_guest **ret);
 /* Create this owner's `ran` marker, with text `note` if there is space, and remove all other files
  * but its `stopping` and `resuming` (rule 2). Fails with ESTALE if a later owner has a file. */
 bool state_mark_guest_running(const struct state *s, const char *note);
-/* Durably create, or remove, this owner's `stopping` or `resuming` marker file. */
+/* Durably create, or remove, one of this owner's marker files. */
 bool state_set_marker(const struct state *s, enum state_kind kind);
 bool state_clear_marker(const struct state *s, enum state_kind kind);
 

@@ -371,6 +371,17 @@ static const char *newest_state_path(struct driver *d)
     return type_get_text(d->type, d->newest, "StatePath", &d->call);
 }
 
+/* The start's directory is not created again: if it is missing, its storage was unmounted. */
+static void create_directory_in_new_state_path(const struct guest *g)
+{
+    struct driver *d = g->driver;
+
+    if (newest_state_path(d)[0] == '/' &&
+        strcmp(newest_state_path(d), driver_text(d, "StatePath")) != 0 &&
+        guest_create_directory(g, d->newest))
+        driver_report_guest_files(GUEST_FILES_DIRECTORY);
+}
+
 /* Record in StatePath that the guest is to keep its memory, so that the next start knows it if this
  * stop is interrupted. If that fails, so will the transfer, which reports why. */
 static bool create_stopping_marker(struct stop *s)
@@ -378,6 +389,7 @@ static bool create_stopping_marker(struct stop *s)
     if (guest_resolve_name(s->guest) != DRIVER_DONE) /* Fails only if the guest has stopped. */
         return false;
     s->state = guest_state_dir(s->guest, s->guest->driver->newest);
+    create_directory_in_new_state_path(s->guest);
     driver_progress(CONNECTION_CALL_MS, "the directory %s", s->state.dir);
     state_set_marker(&s->state, STATE_STOPPING);
     return true;
@@ -564,26 +576,14 @@ static enum driver_outcome try_fallback_stop_methods(struct stop *s, struct atte
     return outcome == DRIVER_STAYS_ONLINE ? try_stop_method(s, a, ACTION_TURN_OFF) : outcome;
 }
 
-/* A directory that became StatePath while the guest ran may have an old state, which the next start
- * must not find. */
-static void invalidate_state_in_new_dir(const struct stop *s)
-{
-    struct guest *g = s->guest;
-    const struct state state = guest_state_dir(g, g->driver->newest);
-
-    if (state.dir[0] != '/' || g->name == NULL ||
-        strcmp(state.dir, driver_text(g->driver, "StatePath")) == 0)
-        return;
-    driver_progress(CONNECTION_CALL_MS, "the directory %s", state.dir);
-    if (!state_mark_guest_running(&state, format_last_run_marker(g, NULL)))
-        driver_log("cannot record in StatePath %s that the guest has run: %s", state.dir,
-                   strerror(errno));
-}
-
 static enum driver_outcome report_stopped(const struct stop *s, const struct attempts *a)
 {
     const char *text = textf(s, "%s%s%s", s->how,
                              a->code != 0 && a->failures[0] != '\0' ? " instead" : "", a->failures);
+
+    create_directory_in_new_state_path(s->guest);
+    if (a->last == ACTION_SAVE)
+        driver_report_guest_files(GUEST_FILES_SAVED);
     /* An error here does not matter if the guest was saved or migrated. */
     const char *unkept = recorder_store_final_state(s->guest, a->last == ACTION_MIGRATE);
 
@@ -592,7 +592,6 @@ static enum driver_outcome report_stopped(const struct stop *s, const struct att
         if (s->state.dir[0] != '\0')
             state_write_marker_text(state_path(&s->state, STATE_STOPPING, 0),
                                     textf(s, "at its last stop the guest was %s", text));
-        invalidate_state_in_new_dir(s);
         if (unkept != NULL)
             return driver_deviate(ERROR_RESOURCE_FAILED, "the guest was %s; %s", text, unkept);
     }

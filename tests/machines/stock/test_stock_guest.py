@@ -62,7 +62,7 @@ class TestOneMachine:
 
     def test_a_saved_guest_resumes(self, n1: StockMachine) -> None:
         before = boots(n1)
-        n1.sh("holdfast group offline mail --set vm=save --wait; ls /shared/states/*.saved")
+        n1.sh("holdfast group offline mail --set vm=save --wait; ls /shared/states/*/*.saved")
         assert qemu_pids(n1) == []
         n1.sh("holdfast group online mail --wait")
         wait_until_it_counts(n1)

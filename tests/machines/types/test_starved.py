@@ -60,7 +60,7 @@ def test_a_save_outlasts_the_keepalive_of_libvirt() -> None:
         with starved(n1, VM_PROCESSES):
             vm.call("offline", instruction="save")
             wait_for(lambda: sum(file.stat().st_size for file in
-                                 n1.path(vm.state_path).glob("*.saving")) > 2 << 20,
+                                 n1.path(vm.state_path).glob("*/*.saving")) > 2 << 20,
                      "QEMU writes the guest's memory", 120)
             with libvirt_hangs(n1):
                 wait_for(lambda: "libvirtd has exited or hangs" in log.read_text(),

@@ -117,11 +117,11 @@ def test_a_state_from_before_a_restore_is_resumed_once_it_is_renamed(vm):
     vm.online()
     vm.offline("save")
     saved = vm.file("*.saved")
-    later = saved.rename(saved.with_name(f"{vm.name}.999999.saved"))
+    later = saved.rename(saved.with_name("guest.999999.saved"))
     assert "before a restore" in vm.call("online", "--wait").stderr
-    for other in set(later.parent.glob(f"{vm.name}.*.*")) - {later}:
+    for other in set(later.parent.glob("guest.*.*")) - {later}:
         other.unlink()
-    later.rename(later.with_name(f"{vm.name}.1.saved"))
+    later.rename(later.with_name("guest.1.saved"))
     vm.online()
     assert vm.boots() == 1
 
@@ -129,8 +129,8 @@ def test_a_state_from_before_a_restore_is_resumed_once_it_is_renamed(vm):
 def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
     vm = new_vm("StopTimeout=300")
     vm.n1.sh(f"mount -t tmpfs -o size=64k tmpfs {vm.state_path}")
-    vm.n1.sh("nsenter -m -t $(systemctl show -P MainPID guests) "
-             f"mount -n -t tmpfs -o size=64k tmpfs {vm.state_path}")
+    vm.n1.sh("nsenter -m -t $(systemctl show -P MainPID guests) sh -ec "
+             f"'mount -n -t tmpfs -o size=64k tmpfs {vm.state_path}; mkdir {vm.directory()}'")
     vm.online()
     assert "KiB free; the guest keeps running: free disk space" in vm.refuses("offline")
     vm.wait_until_it_counts()
@@ -378,11 +378,11 @@ def test_a_guest_keeps_its_memory_when_state_path_is_changed(nodes, vm):
     vm.offline()
     vm.set(f"StatePath={vm.state_path}")
     vm.n1.sh(f"mv {other} {other}.away")
-    assert "cannot read the guest's former StatePath" in vm.refuses("online")
+    assert f"does not see the guest's directory {other}/" in vm.refuses("online")
     vm.offline()
     vm.n1.sh(f"mv {other}.away {other}")
     vm.online()
-    assert vm.boots() == 1 and not list(vm.n1.path(other).glob("*.saved"))
+    assert vm.boots() == 1 and not list(vm.n1.path(other).rglob("*.saved"))
 
 
 @pytest.mark.safety
@@ -391,6 +391,9 @@ def test_a_state_that_a_start_did_not_see_is_reported_and_never_resumed(vm):
     vm.online()
     vm.offline()
     vm.n1.sh(f"mv {vm.state_path} {vm.state_path}.away; mkdir {vm.state_path}")
+    assert f"does not see the guest's directory {vm.directory()}" in vm.refuses("online")
+    vm.offline()
+    vm.n1.sh(f"mkdir {vm.directory()}")
     assert "has no files from the guest's last run" in vm.loses_its_memory()
     vm.offline("turn-off")
     vm.n1.sh(f"rm -r {vm.state_path}; mv {vm.state_path}.away {vm.state_path}")
@@ -416,17 +419,18 @@ def test_a_state_in_a_former_state_path_that_is_read_only_is_kept(nodes, vm):
 
 
 @long
-def test_a_saved_state_is_set_aside_when_domain_names_another_guest(nodes, vm):
+def test_another_domain_neither_resumes_a_saved_state_nor_leaves_it_behind(nodes, vm):
     other = Guest(nodes, f"{vm.name}b")
     vm.online()
     vm.offline()
     vm.set(f"Domain={other.xml}")
-    vm.refuses("online")
-    (told,) = vm.losses()
-    assert "set aside" in told and "no files" not in told
-    vm.offline("turn-off")
+    assert f"was saved with the name {vm.name}," in vm.refuses("online")
+    assert vm.states() == ["saved"]
+    vm.must("online", instruction="discard-state")
+    vm.must("offline", instruction="turn-off")
     vm.set(f"Domain={vm.xml}")
-    assert "set aside" in vm.loses_its_memory()
+    vm.online()
+    assert vm.boots() == 2
 
 
 @long

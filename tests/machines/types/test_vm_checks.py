@@ -177,7 +177,7 @@ def test_a_running_or_saved_guest_needs_what_it_has_now(nodes, new_vm):
     answer_with("disk /tmp/local.img", n2, vm,
                 running_xml=answer_with("local.img", n1, vm, task="running-xml"))
     vm.offline("save")
-    for record in n1.path(vm.state_path).glob("*.kept-*/devices.xml"):
+    for record in n1.path(vm.state_path).glob("*/*.kept-*/devices.xml"):
         record.unlink()  # Now only the saved state knows of the disk.
     answer_with("disk /tmp/local.img", n2, vm)
     assert ask(n1, vm) == ""

@@ -68,7 +68,7 @@ def test_only_the_cluster_starts_or_moves_its_guest(nodes, new_vm):
     runs_on_with_its_memory(vm, n2)
 
     vm.offline("save")
-    said = refusal(n2, f"restore {vm.state_path}/{vm.file('*.saved').name}")
+    said = refusal(n2, f"restore {vm.directory()}/{vm.file('*.saved').name}")
     assert "is Offline on n2" in said and f"`holdfast group online {vm.group}`" in said
     assert f"`holdfast group online {vm.group} --node n1`" in refusal(n1, f"create {vm.xml}")
     n1.holdfast("resource", "delete", vm.name)

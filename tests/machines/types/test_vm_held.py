@@ -5,7 +5,7 @@ import re
 
 import pytest
 from guests import (LIBVIRT, SHARED, despite_the_cluster, give_libvirt, give_swtpm, start_libvirt,
-                    why_no_guests)
+                    why_no_guests, with_uefi)
 from hosts import DATA, cluster, wait_for
 from vms import libvirt_hangs, vm_maker, wait_for_lock
 
@@ -82,13 +82,6 @@ def virsh_edit(vm, node, old, new):
 def warnings(vm):
     texts = [item["text"] for item in vm.n1.ask("cluster", "status")["warnings"]]
     return [text for text in texts if re.search(rf"\b{vm.name}\b", text)]
-
-
-def with_uefi(n1):
-    n1.path(f"{SHARED}/code.fd").write_bytes(b"\xf4" * 65536)  # Firmware that only halts.
-    n1.path(f"{SHARED}/vars.fd").write_bytes(bytes(4096))
-    return {"</os>": "<loader readonly='yes' type='pflash'>@DIR@/code.fd</loader>"
-                     "<nvram template='@DIR@/vars.fd'/></os>"}
 
 
 @contextlib.contextmanager
@@ -506,7 +499,7 @@ def test_a_restored_cluster_does_not_boot_the_disk_of_its_old_definition(all_nod
     wait_for(lambda: ".later" in definition(vm), "the overlay is in the definition", 60)
     vm.offline("turn-off")
     while_all_are_stopped(all_nodes, f"rm -r {DATA}; tar -C / -xpf /var/backup.tar")
-    n1.sh(f"rm {vm.state_path}/*.ran")  # Its token is from after the backup.
+    n1.sh(f"rm {vm.directory()}/*.ran")  # Its token is from after the backup.
     vm.must("online", "--node", "n1")
     assert disks(vm, n1)["hda"].endswith(".later")
     wait_for(lambda: ".later" in definition(vm), "the overlay is in the definition again", 60)

@@ -9,7 +9,7 @@ pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(why_no_guests()), reason
 
 def test_a_guest_is_handed_over_moved_saved_changed_and_handed_back() -> None:
     with cluster(2) as (n1, n2), Page("how-to/run-a-virtual-machine.md",
-                                      varying=[r"\d+(?=\.saved)", "<uuid>.*"]) as page:
+                                      varying=[r"resource-\d+-\d+/guest\.\d+", "<uuid>.*"]) as page:
         on_n1, on_n2 = machine_shell(n1.machine.try_run), machine_shell(n2.machine.try_run)
         give_libvirt([n1, n2])
         guest = Guest([n1, n2], "mail")

@@ -384,7 +384,7 @@ def test_saved_memory_resumes_on_images_whose_contents_are_the_same(vm):
     stamps = vm.file("*.disks")
     outdated = stamps.read_bytes()
     image.touch()
-    assert f"remove {vm.state_path}/{stamps.name} to resume" in refusal_of_start(vm)
+    assert f"remove {vm.directory()}/{stamps.name} to resume" in refusal_of_start(vm)
     stamps.unlink()
     vm.online()
     vm.offline()
@@ -488,7 +488,7 @@ def test_an_overlay_does_not_boot_on_a_restored_image(vm):
     vm.wait_until_it_counts()
     vm.virsh(f"blockcommit {vm.name} hda --active --wait")  # It keeps writing to the base image.
     wait_for(lambda: any("seconds" not in found.read_text()
-                         for found in vm.n1.path(vm.state_path).glob("*.kept-*/bases.xml")),
+                         for found in vm.n1.path(vm.state_path).glob("*/*.kept-*/bases.xml")),
              "the job is recorded", 60)
     vm.wait_until_it_counts()
     power_cut(vm)

@@ -116,8 +116,11 @@ class Vm(Guest):
                  self.n1.ask("resource", "show", self.name)["state"] == "Offline",
                  "there is another driver")
 
+    def directory(self):
+        return f"{self.state_path}/{self.n1.ask('resource', 'show', self.name)['state_directory']}"
+
     def file(self, pattern):
-        (found,) = self.n1.path(self.state_path).glob(pattern)
+        (found,) = self.n1.path(self.state_path).glob(f"*/{pattern}")
         return found
 
 

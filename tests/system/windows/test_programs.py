@@ -101,7 +101,7 @@ def test_the_example_saves_a_guest(cluster, full, guest, offline_demo):
     cluster.cli("n1", "resource", "set", "counter", "OfflineAction=turn-off")
     done = offline_demo(full, "Guest", "save")
     assert (done.returncode, done.stdout) == (0, "Guest is offline.\n")
-    assert len(list(guest.glob("states/*.saved"))) == 1
+    assert len(list(guest.glob("states/*/*.saved"))) == 1
     before = len(numbers())
     cluster.cli("n1", "group", "online", "Guest", "--wait")
     wait_for(lambda: len(numbers()) > before + 2, 120)

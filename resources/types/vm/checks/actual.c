@@ -8,6 +8,7 @@
 #include "resources/types/vm/checks/cpu_trial.h"
 #include "resources/types/vm/checks/dry_run.h"
 #include "resources/types/vm/definition.h"
+#include "resources/types/vm/resumption.h"
 
 /* This child of <metadata> lists the features that the guest's CPU has where it runs. */
 #define FEATURES "holdfast:cpu-features"
@@ -82,15 +83,13 @@ static struct xml *read_saved_xml(int fd, struct arena *a)
     return domain;
 }
 
-struct xml *actual_read_saved(const struct guest *g)
+struct xml *actual_read_saved(struct guest *g)
 {
-    const struct state dir = guest_state_dir(g, g->driver->properties);
-    struct state_files files;
+    struct resumption from;
 
-    if (dir.dir[0] == '\0' || !state_read_files(&dir, &files) ||
-        files.newest[STATE_SAVED].path == NULL)
+    if (!resumption_read(g, nullptr, &from) || from.files.newest[STATE_SAVED].path == NULL)
         return NULL;
-    int fd = open(files.newest[STATE_SAVED].path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    int fd = open(from.files.newest[STATE_SAVED].path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
     if (fd < 0)
         return NULL;

@@ -33,6 +33,7 @@ static struct held_answer call(const char *method, struct message *params, struc
         .held = {.version = value_number(answer.result, "version"),
                  .xml = value_text_or(answer.result, "xml", SIZE_MAX, ""),
                  .defined_on = value_text_or(answer.result, "defined_on", SIZE_MAX, ""),
+                 .files = (enum guest_files)value_number(answer.result, "files"),
                  .owner = value_text_or(answer.result, "owner", SIZE_MAX, "")}};
 }
 
@@ -65,6 +66,8 @@ struct held_answer held_claim(uint64_t resource, enum held_claim how, struct are
 
     sink_kv_bool(s, "force", how == HELD_FORCE_CLAIM);
     sink_kv_bool(s, "give_up", how == HELD_GIVE_UP);
+    if (how == HELD_HAS_DIRECTORY) /* The previous release's daemon refuses this parameter. */
+        sink_kv_bool(s, "has_directory", true);
     return call("guest.claim", &params, a);
 }
 

@@ -3,6 +3,7 @@
 #ifndef HOLDFAST_RESOURCES_VM_HELD_CLUSTER_H
 #define HOLDFAST_RESOURCES_VM_HELD_CLUSTER_H
 
+#include "base/guest_files.h"
 #include "base/value.h"
 
 /* The cluster's definition of one resource. No text is NULL. */
@@ -11,6 +12,7 @@ struct held {
     const char *xml;
     const char *defined_on; /* The node whose libvirt has the copy that counts; "": none. */
     const char *owner;
+    enum guest_files files; /* Also of a guest that is not held. */
 };
 
 struct held_answer {
@@ -29,6 +31,7 @@ enum held_claim {
     HELD_CLAIM,       /* Fails with ERROR_BUSY while a live node is `defined_on`. */
     HELD_FORCE_CLAIM, /* The former node loses the edits that it still has. */
     HELD_GIVE_UP,
+    HELD_HAS_DIRECTORY, /* Only have the cluster record that the guest's directory exists. */
 };
 /* Make this node `defined_on`, or no node. */
 struct held_answer held_claim(uint64_t resource, enum held_claim how, struct arena *a);

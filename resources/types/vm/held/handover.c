@@ -28,6 +28,7 @@ static bool try_to_fetch(struct guest *g, struct sync *s, enum held_claim how)
     if (!sync_define(s))
         driver_log("%s", s->problem);
     guest_set_held(g, s->held.version, sync_definition(s));
+    g->files = s->held.files;
     return true;
 }
 

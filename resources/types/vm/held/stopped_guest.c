@@ -22,16 +22,17 @@ static bool is_stopped_here(const struct sync *s)
     return s->domain != NULL && virDomainIsActive(s->domain) == 0;
 }
 
-/* Returns false if StatePath is unreadable. */
+/* Returns false if StatePath is unreadable, or this node does not see the guest's directory. */
 static bool find_records(struct guest *g, const struct sync *s, struct resumption *ret_from,
                          struct launch *ret)
 {
     g->name = arena_printf(&g->driver->arena, "%s", virDomainGetName(s->domain));
     guest_set_held(g, s->held.version, sync_definition(s));
-    if (!resumption_list_dirs(g, ret_from))
+    g->files = s->held.files;
+    if (!resumption_read(g, nullptr, ret_from))
         return false;
     *ret = launch_read_definition(ret_from);
-    return ret->unread == NULL;
+    return ret->unread == NULL && !launch_lacks_directory(ret, ret_from);
 }
 
 /* Like find_records(), but create their directory if the cluster has never run the guest. */
@@ -90,6 +91,19 @@ static bool store_firmware(struct sync *s, const struct launch *l)
     return store_record(s, l, before);
 }
 
+/* The record keeps a node that does not see the directory from creating another one. */
+static bool have_cluster_record_directory(struct sync *s, const struct launch *l)
+{
+    const char *directory = l->guest->directory;
+
+    if (s->held.files != GUEST_FILES_UNKNOWN || directory == nullptr ||
+        driver_text(l->guest->driver, "StatePath")[0] != '/')
+        return true;
+    const struct held_answer answer = held_claim(s->resource, HELD_HAS_DIRECTORY, s->arena);
+
+    return answer.code == 0 || fail(s, answer.code, answer.message);
+}
+
 static bool update_lists(struct sync *s, const struct launch *l, bool is_leaving)
 {
     const struct metadata_source source = {.domain = s->domain,
@@ -100,7 +114,7 @@ static bool update_lists(struct sync *s, const struct launch *l, bool is_leaving
                                            .has_lists = s->has_lists};
     struct metadata_status status;
 
-    if (!s->has_lists && !store_firmware(s, l))
+    if (!have_cluster_record_directory(s, l) || (!s->has_lists && !store_firmware(s, l)))
         return false;
     if (!metadata_update_while_off(&source, is_leaving, &status))
         return fail(s, ERROR_RESOURCE_FAILED,
@@ -187,31 +201,6 @@ bool stopped_guest_check_lists_are_recorded(struct guest *g, struct sync *s, boo
                              s->node));
 }
 
-static bool has_saved_state(const struct resumption *from)
-{
-    struct state_files files;
-
-    for (unsigned i = 0; i < from->dir_count; i++)
-        if (state_read_files(&from->dirs[i], &files) &&
-            (files.newest[STATE_SAVED].path != NULL || files.newest[STATE_MOVED].path != NULL))
-            return true;
-    return false;
-}
-
-/* If the guest is handed over again, what libvirt has made of these files meanwhile must count. */
-static bool leave_firmware_to_libvirt(struct sync *s, const struct launch *l)
-{
-    for (enum firmware_part part = 0; part < FIRMWARE_PARTS; part++) {
-        const char *path = firmware_file(l->guest, l->devices.definition, part);
-
-        if (access(path, F_OK) == 0 &&
-            !(firmware_note_hand_back(l->kept.path, s->resource, s->node, s->arena) &&
-              firmware_store(part, path, l->kept.path, s->arena)))
-            return fail_to_store(s, l, part);
-    }
-    return true;
-}
-
 bool stopped_guest_hand_back(struct guest *g, struct sync *s)
 {
     struct resumption from;
@@ -223,12 +212,11 @@ bool stopped_guest_hand_back(struct guest *g, struct sync *s)
         return fail(s, ERROR_NOT_FOUND,
                     "cannot use the guest's files in StatePath; mount that directory, or bring the "
                     "guest online first");
-    if (has_saved_state(&from))
+    if (from.source != nullptr)
         return fail(s, ERROR_INVALID_STATE,
                     "the guest has a saved state, which libvirt would not resume; bring the guest "
                     "online first");
     const char *problem = launch_restore_firmware(&l, l.devices.definition);
 
-    return problem == NULL ? leave_firmware_to_libvirt(s, &l)
-                           : fail(s, ERROR_RESOURCE_FAILED, problem);
+    return problem == NULL || fail(s, ERROR_RESOURCE_FAILED, problem);
 }

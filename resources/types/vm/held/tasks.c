@@ -163,7 +163,7 @@ static const char *run_export_task(struct guest *g)
     if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
         return "libvirt has saved the guest's memory, which the cluster could not resume: start "
                "the guest first, or run virsh managedsave-remove";
-    resumption_list_dirs(g, &from);
+    resumption_read(g, nullptr, &from);
     const char *xml = format_next_boot(g, &from);
 
     if (xml == NULL)

@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -105,7 +104,7 @@ static const char *last_run_marker_path(const char *path, struct arena *a)
     return arena_printf(a, "%s.holdfast", path);
 }
 
-/* A hand-back to libvirt counts as a run, but leaves the directory's name as it is. */
+/* STORED(0.5.0): a hand-back to libvirt counted as a run, and left a file in the directory. */
 static const char *last_run_id(const char *kept, struct arena *a)
 {
     const char *hand_back = file_read(arena_printf(a, "%s/" KEPT_HAND_BACK, kept), a);
@@ -145,12 +144,6 @@ bool firmware_store_if_newest(enum firmware_part part, const char *path, const c
 
     return access(path, F_OK) != 0 || (has_copy && !marker_matches_run(path, kept, a)) ||
            firmware_store(part, path, kept, a);
-}
-
-bool firmware_note_hand_back(const char *kept, uint64_t resource, const char *node, struct arena *a)
-{
-    return file_write(arena_printf(a, "%s/" KEPT_HAND_BACK, kept),
-                      arena_printf(a, " %" PRIu64 " %s", resource, node));
 }
 
 bool firmware_was_never_stored(const char *path, struct arena *a)

@@ -30,10 +30,6 @@ bool firmware_store(enum firmware_part part, const char *path, const char *kept,
 /* Like firmware_store(), unless `path` is missing, or another node has made the copy in `kept`. */
 bool firmware_store_if_newest(enum firmware_part part, const char *path, const char *kept,
                               struct arena *a);
-/* Make the files of all nodes outdated: libvirt on `node` runs the guest from now on. Then call
- * firmware_store() for the files of that node. */
-bool firmware_note_hand_back(const char *kept, uint64_t resource, const char *node,
-                             struct arena *a);
 /* Return whether there is a file at `path` that this node has never copied. */
 bool firmware_was_never_stored(const char *path, struct arena *a);
 /* Restore the TPM state or UEFI variables at `path`. An older file becomes FILE.replaced. */

@@ -1,6 +1,7 @@
 /* The directory GUEST.kept-TOKEN-RUN, with what the guest's next boot needs besides its definition
  * and its disks: the records of devices.h, base_images.h and metadata.h, and the copies of
- * firmware.h. It lies in StatePath, or without one in the monitor's directory.
+ * firmware.h. It lies in the guest's directory (resumption.h), or without a StatePath in the
+ * monitor's. Its name keeps the guests apart that the property Domain has named.
  *
  * Each start renames the directory before the guest runs. So a former owner no longer finds it, and
  * a start can detect a run that did not update it, such as a run under an older release.
@@ -20,12 +21,14 @@
 #define KEPT_HAND_BACK "hand-back"
 
 struct kept {
-    const char *path; /* NULL: there is no such directory. */
-    bool has_gap;     /* The guest may have run since the directory was written. */
+    const char *path;        /* NULL: there is no such directory. */
+    const char *former_name; /* The guest's name when it last ran, if it has another now. */
+    bool has_gap;            /* The guest may have run since the directory was written. */
 };
 
 /* Find the guest's newest directory with its device record and firmware state. A guest that was
- * renamed is recognized by its `uuid`, which may be "". Changes nothing. */
+ * renamed is recognized by its `uuid`, which may be "". Another resource's directory never counts.
+ * Changes nothing. */
 struct kept boot_state_dir_find(const struct resumption *r, const char *uuid);
 /* Get this run's directory for device record and firmware state, per StatePath in `properties`. */
 const char *boot_state_dir_path(const struct guest *g, const struct value *properties);
