@@ -97,6 +97,9 @@ bool plan_compute_and_simulate(struct remote *r, struct planned *p, bool deletes
             tree_put(r->arena, &p->plan.steps[i].params, "risk_running_twice", tree_bool(true));
     for (unsigned i = 0; p->ignores_locks && i < p->plan.step_count; i++)
         let_step_ignore_locks(r->arena, &p->plan.steps[i]);
+    for (unsigned i = 0; p->discards_states && i < p->plan.step_count; i++)
+        if (strcmp(p->plan.steps[i].method, "resource.delete") == 0)
+            tree_put(r->arena, &p->plan.steps[i].params, "discard_state", tree_bool(true));
     record_expected_versions(r->arena, p, &answers);
     if (!check_operator_rights(r, p, &denial) || !check_approved_plan_is_current(r, p, &answers) ||
         !simulate_plan(r, p, &answers) || !check_guest_steps(r, p, &answers))

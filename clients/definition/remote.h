@@ -47,7 +47,7 @@ struct remote {
     bool exports_guests;  /* An export has the XML of held guests, which may be private. */
 };
 
-/* A definition and its plan. The caller sets the first six members; plan_parse_toml() may set
+/* A definition and its plan. The caller sets the first seven members; plan_parse_toml() may set
  * `toml` for it. */
 struct planned {
     const char *path; /* The definition's name in messages. */
@@ -57,6 +57,7 @@ struct planned {
     uint64_t approved_index;
     bool risk_running_twice; /* Pass `risk_running_twice` with the steps (docs/api/calls.md). */
     bool ignores_locks;      /* Let the steps pass the locks of resources. */
+    bool discards_states;    /* Let the steps delete saved guests. */
     bool is_for_apply;       /* The caller will apply the plan, so it needs the rights for that. */
     uint64_t index;          /* The log index at planning time. */
     struct plan plan;

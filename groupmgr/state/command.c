@@ -198,6 +198,7 @@ static void command_fields(const void *object, struct field_writer *w)
     field_uint(w, "expect", cmd->expect);
     field_bool(w, "risk_running_twice", cmd->risk_running_twice);
     field_bool(w, "ignore_locked", cmd->ignore_locked);
+    field_bool(w, "discard_state", cmd->discard_state);
     author_write(w, &cmd->by);
     field_str(w, "name", cmd->name);
     for (const struct field *f = fields_first(cmd->kind); f->key != NULL; f++)
@@ -390,6 +391,7 @@ uint32_t command_read(const struct value *v, struct arena *a, struct command *re
     cmd.expect = read_uint(&r, "expect", UINT64_MAX);
     cmd.risk_running_twice = read_bool(&r, "risk_running_twice");
     cmd.ignore_locked = read_bool(&r, "ignore_locked");
+    cmd.discard_state = read_bool(&r, "discard_state");
     author_read(&r, a, &cmd.by);
     cmd.name = read_str(&r, "name");
     for (const struct field *f = fields_first(cmd.kind); f->key != NULL; f++)

@@ -350,6 +350,7 @@ static const struct {
     {"data", REPORT_DATA_PLACE},
     {"data-gone", REPORT_DATA_GONE},
     {"fitness", REPORT_FITNESS},
+    {"guest-files", REPORT_GUEST_FILES},
     {"unmanaged-stop", REPORT_UNMANAGED_STOP},
 };
 

@@ -56,6 +56,7 @@ static void print_guests(struct cli *cli, const struct value *answer)
         {.title = "VERSION", .field = "version", .right = true},
         {.title = "MEMORY", .text = text_memory, .right = true},
         {.title = "DEFINED ON", .field = "defined_on"},
+        {.title = "STATE", .is_state = true},
     };
     struct value guests = tree_array_at(answer, "guests");
 

@@ -25,6 +25,8 @@ const char *text_time(struct arena *a, uint64_t stamp_ms);
  * whose primary cannot commit is "Stalled". */
 const char *text_state_as_known(struct arena *a, const struct value *v, const char *key,
                                 bool outdated);
+/* Like text_state(), but a saved guest, or its group, is "Offline (saved)". */
+const char *text_state_with_saved(struct arena *a, const struct value *v, const char *key);
 /* Get how long ago the time stamp `since_ms` in `v` is: "12 s ago"; "-" if there is none. */
 const char *text_since(struct arena *a, const struct value *v);
 /* Like text_since(), in the form " for 12 s"; "" if there is no time stamp. */

@@ -10,7 +10,7 @@ enum style style_of_state(const char *state)
 
     if (strcmp(state, "Online") == 0 || strcmp(state, "Up") == 0)
         return STYLE_GOOD;
-    if (strcmp(state, "Failed") == 0 || strcmp(state, "Down") == 0 ||
+    if (strncmp(state, "Failed", 6) == 0 || strcmp(state, "Down") == 0 ||
         strcmp(state, "Unreachable") == 0 || strcmp(state, "Partitioned") == 0 ||
         strcmp(state, "Stalled") == 0)
         return STYLE_BAD;

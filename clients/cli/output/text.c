@@ -66,10 +66,16 @@ const char *text_time(struct arena *a, uint64_t stamp_ms)
 
 /* ----------------------------------------------------------------- values */
 
+const char *text_state_with_saved(struct arena *a, const struct value *v, const char *key)
+{
+    return arena_printf(a, "%s%s", text_state(a, v, key),
+                        value_is_true(v, "saved") ? " (saved)" : "");
+}
+
 const char *text_state_as_known(struct arena *a, const struct value *v, const char *key,
                                 bool outdated)
 {
-    const char *state = text_state(a, v, key);
+    const char *state = text_state_with_saved(a, v, key);
 
     if (value_is_true(v, "commits_wait") && strcmp(state, "Online") == 0)
         state = "Stalled";

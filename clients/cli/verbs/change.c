@@ -134,6 +134,8 @@ int cli_change(struct cli *cli, struct call *call, int status, const struct chan
     if (cli_has(cli, OPTION_IGNORE_LOCKED) &&
         params_include(method_find(call->method, false)->params, "ignore_locked"))
         call_true(call, "ignore_locked");
+    if (cli_has(cli, OPTION_DISCARD_STATE) && strcmp(call->method, "resource.delete") == 0)
+        call_true(call, "discard_state");
     if (call->explain == NULL)
         call->explain = explain_busy;
     status = cli_call(cli, call, about, &cli->arena, &answer);

@@ -289,6 +289,7 @@ static int make_plan(struct connection *c, struct planned *ret)
         ret->approved_index = strtoull(cli->options[OPTION_INDEX], NULL, 10);
     ret->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
     ret->ignores_locks = cli_has(cli, OPTION_IGNORE_LOCKED);
+    ret->discards_states = cli_has(cli, OPTION_DISCARD_STATE);
     int status = input_read(cli, FILE_BYTES_MAX, "holdfast export", &text);
     if (status == CLI_DONE &&
         (!plan_parse_toml(&c->remote, ret, (const char *)text.data, text.len) ||
@@ -397,6 +398,7 @@ static int plan_deletion(struct connection *c, struct planned *p)
     p->toml.root = tree_map_of(a, "group", tree_map_of(a, value_text(group, "name"), absent));
     p->risk_running_twice = cli_has(cli, OPTION_RISK_TWICE);
     p->ignores_locks = cli_has(cli, OPTION_IGNORE_LOCKED);
+    p->discards_states = cli_has(cli, OPTION_DISCARD_STATE);
     return plan_compute_and_simulate(&c->remote, p, true) ? CLI_DONE : c->status;
 }
 

@@ -221,8 +221,8 @@ static int end_well(const struct wait *w, struct arena *a, const struct value *o
         return json_print_value(cli, tree_merge(a, object, result));
     }
     fprintf(cli->io->out, "%s: %s on %s after %s\n",
-            sanitize_for_terminal(a, w->about, strlen(w->about)), text_state(a, object, "state"),
-            text_owner(a, object), wait_duration(w, a));
+            sanitize_for_terminal(a, w->about, strlen(w->about)),
+            text_state_with_saved(a, object, "state"), text_owner(a, object), wait_duration(w, a));
     print_notices(cli, a, object);
     fflush(cli->io->out);
     if (!value_is_str(value_get(object, "state"), "Offline"))

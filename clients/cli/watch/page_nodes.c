@@ -180,7 +180,7 @@ static void draw_group(const struct page *p, const struct place *at, const struc
     enum badge badge = status_badge_of(group);
     const char *right = value_text(group, "word");
 
-    if (badge == BADGE_OFF)
+    if (badge == BADGE_OFF && !text_starts_with(right, "Offline ("))
         right = "Offline";
     else if (badge == BADGE_OK && strcmp(right, "Online") == 0)
         right = p->lost != NULL ? "" : age_text(p, s->arena, group, "since_ms");

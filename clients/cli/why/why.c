@@ -236,7 +236,8 @@ static void tell_group(struct why_run *s)
         tell_named(s, resource);
     fprintf(s->out, "group %s: %s%s on %s%s; desired state %s\n",
             text_field(s->a, s->group, "name"), why_answer_lacks_quorum(s) ? "was " : "",
-            why_colorize_state(s, state), text_field(s->a, s->group, "owner"),
+            why_colorize_state(s, text_state_with_saved(s->a, s->group, "state")),
+            text_field(s->a, s->group, "owner"),
             why_answer_lacks_quorum(s) ? "" : text_for(s->a, s->group), wanted);
     if (value_get(s->group, "set") != NULL)
         tell_membership(s);

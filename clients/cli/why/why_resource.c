@@ -135,7 +135,8 @@ static void print_resource_state(const struct why_run *s, const struct value *r)
                 strcmp(state, "OnlinePending") == 0 ? "come online" : "go offline");
         return;
     }
-    fprintf(s->out, "%s%s", why_colorize_state(s, state), text_for(s->a, r));
+    fprintf(s->out, "%s%s", why_colorize_state(s, text_state_with_saved(s->a, r, "state")),
+            text_for(s->a, r));
     if (strcmp(state, desired) != 0)
         fprintf(s->out, ", desired state %s", desired);
     if (strcmp(state, "Failed") == 0 && failure[0] != '\0')

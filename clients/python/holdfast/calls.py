@@ -719,12 +719,14 @@ class ResourceCalls(Family[Read, Changed]):
         expect: int | None = None,
         risk_running_twice: bool | None = None,
         ignore_locked: bool | None = None,
+        discard_state: bool | None = None,
     ) -> Changed:
         return self._change("resource.delete", {
             "name": name,
             "expect": expect,
             "risk_running_twice": risk_running_twice,
             "ignore_locked": ignore_locked,
+            "discard_state": discard_state,
         })
 
     def online(
@@ -917,11 +919,13 @@ class GuestCalls(Family[Read, Changed]):
         *,
         force: bool | None = None,
         give_up: bool | None = None,
+        has_directory: bool | None = None,
     ) -> Changed:
         return self._change("guest.claim", {
             "resource": resource,
             "force": force,
             "give_up": give_up,
+            "has_directory": has_directory,
         })
 
     def hand_in(self, resource: int, base: int, xml: str) -> Changed:

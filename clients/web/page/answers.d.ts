@@ -516,6 +516,7 @@ declare namespace answers {
         commits_wait?: boolean;
         locks?: Lock[];
         may_still_run?: boolean;
+        saved?: boolean;
         ending_at_ms?: number;
         failovers_used_up?: Record<string, unknown>;
         copies?: number;
@@ -581,6 +582,8 @@ declare namespace answers {
     interface Guest {
         resource?: string;
         group?: string;
+        state?: string;
+        saved?: boolean;
         domain?: string;
         uuid?: string;
         version?: number;
@@ -590,6 +593,8 @@ declare namespace answers {
     interface GuestDefinition {
         resource?: string;
         group?: string;
+        state?: string;
+        saved?: boolean;
         domain?: string;
         uuid?: string;
         version?: number;
@@ -648,6 +653,7 @@ declare namespace answers {
         retry_at_ms?: number;
         retry_early?: boolean;
         may_still_run?: boolean;
+        saved?: boolean;
         ending_at_ms?: number;
         suspended?: boolean;
         waits_for_link?: boolean;
@@ -659,6 +665,7 @@ declare namespace answers {
         data_places?: DataPlace[];
         wanted_index?: number;
         definition_version?: number;
+        state_directory?: string;
         at_cluster_start?: string;
         pid?: number;
         possible?: string[];
@@ -897,6 +904,7 @@ declare namespace answers {
         ended?: boolean;
         outcome?: string;
         code?: number;
+        saved?: boolean;
         message?: string;
         end_cause?: string;
         end_text?: string;
@@ -990,6 +998,7 @@ declare namespace answers {
         state?: string;
         may_still_run?: boolean;
         recovers?: boolean;
+        saved?: boolean;
         owner?: string;
         drained_from?: string;
         why?: Why;

@@ -63,10 +63,11 @@ const STATE_WORDS = {
 export const stateText = (state = '') => STATE_WORDS[state] ?? state;
 
 /**
- * A group or resource of a lost node may still run there, although its state is Offline.
- * @type {(thing: {may_still_run?: boolean}) => string}
+ * What the state Offline does not tell: a lost node may still run the thing, or it is saved.
+ * @type {(thing: {may_still_run?: boolean, saved?: boolean}) => string}
  */
-export const doubtText = thing => thing.may_still_run ? ' (unconfirmed)' : '';
+export const stateRemark = thing =>
+    thing.may_still_run ? ' (unconfirmed)' : thing.saved ? ' (saved)' : '';
 
 /** @type {(text?: string) => string} */
 export const ended = text => text ? text.replace(/([^.!?…])$/, '$1.') : '';

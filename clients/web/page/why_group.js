@@ -13,7 +13,7 @@ import {
     candidateTable,
     commandLine,
     cutTable,
-    doubtText,
+    stateRemark,
     ended,
     mark,
     note,
@@ -83,7 +83,7 @@ function resourcesView(answer, resources) {
     const row = r => [
         [resourceMark(answer, r), button(r.name, () => showResource(r.name), 'link')],
         [
-            stateWord(answer, r.state), doubtText(r), r.maintenance && ', in maintenance',
+            stateWord(answer, r.state), stateRemark(r), r.maintenance && ', in maintenance',
             r.locked && ', locked',
             !isOld(answer) && r.role_text && h('div.quiet', {}, r.role_text),
             !isOld(answer) && r.unused && h('div.quiet', {}, r.unused),
@@ -116,7 +116,7 @@ function body(answer) {
     const neverMoved = placement?.why?.cause === 'created';
     return [
         clusterNotes(answer),
-        h('p', {}, stateWord(answer, state), doubtText(group), owner && ` on ${owner}`,
+        h('p', {}, stateWord(answer, state), stateRemark(group), owner && ` on ${owner}`,
             !old && lasting(group.since_ms),
             group.persistent && `; desired state ${group.persistent}`, '.'),
         group.preferred?.length && h('p', {}, `Preferred nodes: ${group.preferred.join(', ')}.`),

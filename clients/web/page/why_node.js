@@ -11,7 +11,7 @@ import {
     commandLine,
     counted,
     cutTable,
-    doubtText,
+    stateRemark,
     ended,
     nodeMark,
     note,
@@ -125,7 +125,8 @@ function body(answer) {
         groups.length > 0 && h('h3', {}, 'Its groups, and those that a drain moved away'),
         cutTable(['Group', 'State', 'Placed there because'], groups, group => [
             button(group.name, () => showGroup(group.name), 'link'),
-            [stateWord(answer, group.state), doubtText(group), group.owner && ` on ${group.owner}`],
+            [stateWord(answer, group.state), stateRemark(group),
+                group.owner && ` on ${group.owner}`],
             group.placed?.cause_text,
         ]),
         attributesView(answer.attributes),

@@ -8,7 +8,7 @@ import { resourceEditButtons } from './edit_buttons.js';
 import { guestButtons, heldGuestView } from './guest.js';
 import { lockButton, locksView } from './locks.js';
 import { logButton } from './logs.js';
-import { because, commandLine, doubtText, ended, mark, note, prose } from './parts.js';
+import { because, commandLine, stateRemark, ended, mark, note, prose } from './parts.js';
 import { actionButton } from './preview.js';
 import { rolesView } from './relations.js';
 import { rollingRestartButton } from './routines.js';
@@ -89,7 +89,7 @@ function body(answer) {
     const word = stateWord(answer, state);
     return [
         clusterNotes(answer),
-        h('p', {}, word, doubtText(resource), hosts && ` on ${hosts}`,
+        h('p', {}, word, stateRemark(resource), hosts && ` on ${hosts}`,
             !isOld(answer) && lasting(since_ms),
             `, in group ${answer.group?.name}.`,
             resource.unused && ` This alternative is ${resource.unused}.`,

@@ -98,6 +98,7 @@ static bool make_plan_from_body(struct rest *r, struct remote *remote, struct pl
     *ret = (struct planned){.path = "the body", .approved_index = r->expect, .toml.root = *r->body};
     ret->risk_running_twice = value_is_true(&r->options, "risk_running_twice");
     ret->ignores_locks = value_is_true(&r->options, "ignore_locked");
+    ret->discards_states = value_is_true(&r->options, "discard_state");
     if (!is_toml_safe(r->body))
         return REST_REFUSE(r, "a definition may contain no null, and no NUL in a string");
     return (!rest_body_is_toml(r) || read_toml(r, remote, ret)) &&

@@ -36,7 +36,9 @@
     {                                             \
         "ignore_locked", PARAM_BOOL, OPTIONAL     \
     }
-#define PLAN_OPTIONS .options = {{"delete", PARAM_BOOL, OPTIONAL}, OVERRIDES}
+#define PLAN_OPTIONS \
+    .options = {     \
+        {"delete", PARAM_BOOL, OPTIONAL}, {"discard_state", PARAM_BOOL, OPTIONAL}, OVERRIDES}
 
 static const struct endpoint endpoints[] = {
     GET("/status", "getStatus", "cluster.status", "The cluster, its nodes and groups", "Status"),

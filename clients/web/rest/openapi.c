@@ -52,6 +52,7 @@ static const struct meaning {
     {NULL, "risk_running_twice", NULL,
      "Proceed even if a resource may still run on a lost node. It could then run on two nodes."},
     {NULL, "ignore_locked", NULL, "Proceed even if a resource is locked."},
+    {NULL, "discard_state", NULL, "Delete a virtual machine even if it is saved."},
     {NULL, "stale", NULL, "Answer from this node's replica, even without quorum."},
     {NULL, "dry_run", NULL, "Change nothing, and answer with what would happen."},
 };

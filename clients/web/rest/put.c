@@ -49,7 +49,8 @@ static bool plan_group_changes(struct remote *remote, const char *group, struct 
 
     *ret = (struct planned){.path = "the body",
                             .risk_running_twice = value_is_true(&r->options, "risk_running_twice"),
-                            .ignores_locks = value_is_true(&r->options, "ignore_locked")};
+                            .ignores_locks = value_is_true(&r->options, "ignore_locked"),
+                            .discards_states = value_is_true(&r->options, "discard_state")};
     ret->toml.root = tree_map_of(remote->arena, "group", tree_map_of(remote->arena, group, table));
     return rest_reserve_plan_memory(r, &ret->toml.root) &&
            plan_compute_and_simulate(remote, ret, deletes);

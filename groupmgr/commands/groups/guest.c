@@ -112,6 +112,11 @@ static uint32_t check_identity(const struct resource_record *r, const struct gue
         return refuse(reply, ERROR_RESOURCE_ONLINE,
                       "the domain cannot be renamed while it may run: shut %s down first",
                       r->resource.name);
+    if (strcmp(r->held->domain, facts->domain) != 0 && resource_is_saved(&r->resource))
+        return refuse(reply, ERROR_INVALID_STATE,
+                      "%.100s has a saved state, which a rename would lose: keep the name until "
+                      "you have resumed the guest and shut it down",
+                      r->resource.name);
     return 0;
 }
 

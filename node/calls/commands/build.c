@@ -11,6 +11,7 @@
 #include "groupmgr/state/management.h"
 #include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/calls/commands/build.h"
 #include "node/calls/server/server.h"
 #include "node/quorum/membership/absent_member.h"
@@ -570,6 +571,9 @@ uint32_t build_command(struct building *b, const struct method *m, build_fn *bui
     b->cmd.kind = m->command;
     value_get_bool(b->params, "risk_running_twice", &b->cmd.risk_running_twice);
     value_get_bool(b->params, "ignore_locked", &b->cmd.ignore_locked);
+    /* The previous level knows of no saved guests, and its daemons cannot read this field. */
+    b->cmd.discard_state = value_is_true(b->params, "discard_state") &&
+                           cluster_level(api_cluster(b->api)) >= GUEST_FILES_LEVEL;
     if (param_is_given(b->params, "expect") &&
         (!value_get_uint(b->params, "expect", &b->cmd.expect) || b->cmd.expect == 0))
         return build_refuse_parameter(b, "`expect` must be a changed_index, 1 or more");

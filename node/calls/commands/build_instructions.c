@@ -13,9 +13,11 @@
 #include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/sets.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/calls/commands/build.h"
 #include "node/calls/server/server.h"
 #include "node/replica/replica.h"
+#include "resources/schema/given_vm.h"
 #include "resources/schema/types.h"
 
 enum { SHOWN_MAX = 3 }; /* Ignored stop instructions that one warning lists. */
@@ -134,9 +136,18 @@ static bool instructions_come_too_late(const struct resource *r, const struct in
     return group_is_set(g) || is_stopped_otherwise(r, given);
 }
 
-/* Warn of instructions for resources that are stopped already. The call succeeds, so the caller
- * would otherwise count on their effect, such as a guest that boots at its next start. */
-static void warn_of_instructions_for_stopped(struct building *b, const struct group *g)
+/* Return whether the instruction `one` would stop the saved guest `r` without its memory. */
+static bool contradicts_saved_state(const struct resource *r, const struct proplist_property *one)
+{
+    uint32_t action;
+
+    return resource_is_saved(r) && proplist_value_dword(&one->value, &action) == 0 &&
+           action != ACTION_SAVE && action != ACTION_MIGRATE;
+}
+
+/* Refuse an instruction that a saved guest cannot follow, and warn of the other ones for resources
+ * that are stopped already. The caller would otherwise count on their effect. */
+static uint32_t check_instructions_for_stopped(struct building *b, const struct group *g)
 {
     const struct instructions *given = &b->cmd.operate.instructions;
     const struct resource *named =
@@ -152,15 +163,21 @@ static void warn_of_instructions_for_stopped(struct building *b, const struct gr
         struct phrase advice;
 
         if (t == NULL || !type_takes_instruction(t) || (named != NULL && r != named) ||
-            type_find_instruction(t, given->data, given->len, &one) != 0 ||
-            !instructions_come_too_late(r, given) || count++ >= SHOWN_MAX)
+            type_find_instruction(t, given->data, given->len, &one) != 0)
+            continue;
+        if (contradicts_saved_state(r, &one))
+            return build_refuse(b, ERROR_INVALID_STATE,
+                                "%s is saved, so it cannot follow the instruction: bring it online "
+                                "first, with --set vm=discard-state to boot it without its memory",
+                                r->name);
+        if (!instructions_come_too_late(r, given) || count++ >= SHOWN_MAX)
             continue;
         const char *text = arena_printf(
             &b->arena, "the instruction \"%s\" has no effect on %s, which was already %s",
             proplist_name(&one, &b->arena), r->name,
             r->state == RESOURCE_FAILED ? "stopped by a failure" : "offline");
 
-        if (t->idle_advice != NULL)
+        if (t->idle_advice != NULL && cluster_level(api_cluster(b->api)) < GUEST_FILES_LEVEL)
             text = arena_printf(
                 &b->arena, "%s. %s", text,
                 phrase_fill(t->idle_advice, shell_operand(g->name).text, NULL, &advice));
@@ -168,6 +185,7 @@ static void warn_of_instructions_for_stopped(struct building *b, const struct gr
     }
     if (count > SHOWN_MAX)
         build_warn(b, arena_printf(&b->arena, "%u more were already offline", count - SHOWN_MAX));
+    return 0;
 }
 
 /* A resource would fail to stop if it could not parse its stop instruction, so check first. */
@@ -231,7 +249,7 @@ uint32_t build_check_stop_instructions(struct building *b)
         code = check_group_stop_instructions(b, affected.dependents[i]);
     if (code == 0) {
         warn_of_ignored_stop_instructions(b, &affected);
-        warn_of_instructions_for_stopped(b, affected.named);
+        code = check_instructions_for_stopped(b, affected.named);
     }
     free((void *)affected.dependents);
     return code;

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/error.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/calls/guests/call.h"
 #include "node/calls/guests/domain_xml.h"
 #include "node/calls/handlers.h"
@@ -16,6 +17,8 @@ static void write_guest(const struct cluster *c, const struct resource *r, uint6
 
     sink_kv_str(s, "resource", r->name);
     sink_kv_str(s, "group", r->group->name);
+    sink_kv_str(s, "state", resource_state_name(resource_visible_state(r)));
+    sink_kv_bool(s, "saved", resource_is_saved(r));
     sink_kv_str(s, "domain", facts->domain);
     sink_kv_str(s, "uuid", facts->uuid);
     sink_kv_uint(s, "version", version);

@@ -8,6 +8,7 @@
 #include "groupmgr/state/resources/guest_use.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/set_state.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/status/views/group_dependencies.h"
 #include "node/status/views/parts.h"
 #include "node/status/views/view_role.h"
@@ -34,6 +35,8 @@ static struct badge get_offline_group_status(const struct group *g)
 {
     if (group_is_released(g))
         return (struct badge){SIGN_OFF, "released"};
+    if (group_is_saved(g) && !group_awaits_cluster_start(g))
+        return (struct badge){SIGN_OFF, "Offline (saved)"};
     return (struct badge){SIGN_OFF, group_awaits_cluster_start(g) ? "stopped with the cluster"
                                                                   : "Offline, as desired"};
 }

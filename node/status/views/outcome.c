@@ -1,6 +1,7 @@
 /* Writes the results of group operations and drains (groupmgr/state/outcomes.h) for
  * operation.get. */
 #include "base/error.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/status/views/parts.h"
 
 static bool outcome_is_of_node_drain(const struct outcome *o)
@@ -86,6 +87,14 @@ static const char *describe_requested_operation(const struct view *v, const stru
                         outcome_is_of_node_drain(o) ? "node" : "group", o->name);
 }
 
+/* Return whether the operation has left its group with a saved guest, and nothing has changed. */
+static bool has_left_group_saved(const struct view *v, const struct outcome *o)
+{
+    const struct group *g = cluster_group(v->cluster, o->group);
+
+    return g != nullptr && g->since_ms <= o->ended_ms && group_is_saved(g);
+}
+
 static const char *describe_operation_result(const struct view *v, const struct outcome *o,
                                              struct arena *a)
 {
@@ -93,7 +102,8 @@ static const char *describe_operation_result(const struct view *v, const struct 
     struct phrase phrase;
 
     if (o->result == OUTCOME_DONE)
-        return arena_printf(a, "%s is done.", call);
+        return arena_printf(a, "%s is done.%s", call,
+                            has_left_group_saved(v, o) ? " The guest's memory is saved." : "");
     if (o->result == OUTCOME_CANCELLED)
         return arena_printf(a, "%s was cancelled.", call);
     if (o->result == OUTCOME_ABORTED)
@@ -142,6 +152,7 @@ static void write_finished_operation(const struct view *v, const struct outcome 
     sink_kv_uint(s, "code", o->code);
     sink_kv_str(s, "group", g != NULL ? g->name : outcome_is_of_node_drain(o) ? "" : o->name);
     sink_kv_str(s, "state", outcome_is_of_node_drain(o) ? "" : group_state_name(o->state));
+    sink_kv_bool(s, "saved", has_left_group_saved(v, o));
     sink_kv_str(s, "owner", view_node_name(v, o->owner));
     sink_kv_uint(s, "since_ms", o->since_ms);
     sink_kv_uint(s, "ended_ms", o->ended_ms);

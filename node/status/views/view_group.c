@@ -4,6 +4,7 @@
 #include "groupmgr/state/access/limited_operator.h"
 #include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/set_state.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "node/services/executor/suspension.h"
 #include "node/status/views/attributes.h"
 #include "node/status/views/disk_verdict.h"
@@ -269,6 +270,7 @@ void view_group(const struct view *v, const struct group *g, bool whole, struct 
     sink_kv_uint(s, "ending_at_ms", view_ending_at_ms(g));
     sink_kv_bool(s, "may_still_run",
                  view_group_may_still_run(v, g) || group_may_run_on_lost_node(g));
+    sink_kv_bool(s, "saved", group_is_saved(g));
     view_failovers_used_up(v, g, s);
     view_obstacle(g, s);
     if (find_primary_with_waiting_commits(v->cluster, g) != nullptr)

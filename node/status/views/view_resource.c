@@ -304,6 +304,7 @@ void view_resource_brief(const struct view *v, const struct resource *r, enum vi
                  resource_may_still_be_stopping(r) ? r->group->ending_since_ms + r->budget_ms : 0);
     sink_kv_bool(s, "may_still_run",
                  resource_may_still_run(run) || resource_may_run_on_lost_node(r));
+    sink_kv_bool(s, "saved", resource_is_saved(r));
     sink_kv_str(s, "obstacle", r->obstacle);
     sink_kv_bool(s, "suspended", v->executor != NULL && executor_is_suspended(v->executor, r->id));
     view_notice(run, s);

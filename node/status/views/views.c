@@ -5,6 +5,7 @@
 #include "base/array.h"
 #include "consensus/consensus.h"
 #include "groupmgr/state/indexes.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 #include "net/tls/check_own_certificate.h"
 #include "node/host/aio_limit.h"
 #include "node/host/config/config.h"
@@ -507,8 +508,9 @@ void view_why_node(const struct view *v, const struct node *n, struct sink *s)
         if (concerns_node(g, n)) {
             bool explains = g->owner == n->id && explained++ < STAYS_SHOWN_MAX;
 
-            sink_map(s, 10);
+            sink_map(s, 11);
             sink_kv_str(s, "name", g->name);
+            sink_kv_bool(s, "saved", group_is_saved(g));
             view_group_locks(v, g, s);
             sink_kv_bool(s, "may_still_run",
                          view_group_may_still_run(v, g) || group_may_run_on_lost_node(g));

@@ -14,6 +14,7 @@
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/freezing.h"
 #include "resources/types/vm/gate/gate.h"
+#include "resources/types/vm/managed_save.h"
 #include "resources/types/vm/record/recorder.h"
 #include "resources/types/vm/watch.h"
 #include "resources/types/vm/whereabouts.h"
@@ -167,6 +168,8 @@ static void update_known_stop(struct guest *g)
     if (known_stop.at_ms == 0) {
         known_stop.reason = find_stop_reason(g);
         known_stop.at_ms = clock_boot_ms();
+        if (known_stop.reason == STOPPED_SAVED)
+            managed_save_stamp_disks(g);
     }
     known_stop.was_locked = driver_has_client_lock() || shutdown_follows_lock(g);
     store_known_stop(g);
@@ -283,8 +286,8 @@ static bool await_start_by_other_program(const struct guest *g)
         lock = arena_printf(&d->call, "the guest %s, and is expected back", planned);
         driver_report_notice(TOPIC_STALLED, NOTICE_WARNING,
                              "the guest %s, and is not running; restore or start it on this node "
-                             "within %" PRIu32 " s, or Holdfast boots it; to boot it now, run "
-                             "holdfast resource fail %s",
+                             "within %" PRIu32 " s, or Holdfast starts it; to do that now, run "
+                             "holdfast resource restart --ignore-locked %s",
                              planned, job_patience_ms(g) / 1000, shell_operand(d->resource).text);
     } else if (waited_ms >= LOCK_DELAY_MS) {
         return false;
@@ -365,11 +368,17 @@ enum driver_outcome absence_poll(struct guest *g)
     update_known_stop(g);
     if (is_ours && await_start_by_other_program(g))
         return DRIVER_DONE;
+    bool is_saved = is_ours && !driver_in_maintenance() && known_stop.reason == STOPPED_SAVED &&
+                    managed_save_take_over(g);
+
     /* In maintenance the resource stays online, and an administrator may yet start the guest. */
     if (is_ours && !driver_in_maintenance() && whereabouts_find(g, QUERY_MS) == GUEST_GONE)
         holds_drop(g->driver->holds, HOLD_UNDO);
     driver_report_locked(NULL);
     driver_drop_notice(TOPIC_STALLED);
+    if (is_saved)
+        return driver_fail(ERROR_RESTART_APPLICATION,
+                           "the guest was saved through libvirt, and was not started again");
     return report_guest_stop(g);
 }
 

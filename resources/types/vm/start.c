@@ -264,6 +264,12 @@ static void remove_leftover_of_failed_revert(const struct guest *g)
     virDomainFree(defined);
 }
 
+static bool is_told_to_discard_state(const struct driver *d)
+{
+    return d->instruction != NULL && d->instruction->type == VALUE_UINT &&
+           d->instruction->uint == ACTION_DISCARD_STATE;
+}
+
 static enum driver_outcome create_paused_guest(struct start *s)
 {
     struct guest *g = s->guest;
@@ -273,7 +279,15 @@ static enum driver_outcome create_paused_guest(struct start *s)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
+    bool has_image = g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1;
+
+    /* Unless the cluster has run the guest since, that image has the guest's newest memory. */
+    if (has_image && g->driver->last_run == 0 && saved == nullptr &&
+        !is_told_to_discard_state(g->driver))
+        return driver_set_answer(DRIVER_NOWHERE, ERROR_INVALID_STATE,
+                                 "libvirt has a managed save image of the guest: resume it with "
+                                 "virsh start first, or boot it with --set vm=discard-state");
+    if (has_image)
         s->from.loss = "libvirt's managed save image may have been older than the guest's disks";
     remove_leftover_of_failed_revert(g);
     if (!guest_add_undo_record(g, saved != NULL ? UNDO_OWN_RESTORE : UNDO_OWN_START))
@@ -317,12 +331,6 @@ static void disable_libvirt_autostart(const struct guest *g)
     if (virDomainHasManagedSaveImage(g->domain, 0) == 1 &&
         virDomainManagedSaveRemove(g->domain, 0) == 0)
         driver_log("removed libvirt's managed save image: it may be older than the guest's disks");
-}
-
-static bool is_told_to_discard_state(const struct driver *d)
-{
-    return d->instruction != NULL && d->instruction->type == VALUE_UINT &&
-           d->instruction->uint == ACTION_DISCARD_STATE;
 }
 
 /* Describe why the started guest has lost the memory that it was to resume; NULL: no loss. */
@@ -510,7 +518,7 @@ enum driver_outcome guest_start(struct guest *g)
     return DRIVER_NOWHERE;
 }
 
-/* The start of this run has invalidated the saved states already. So the process is recorded first,
+/* The start of this run has invalidated the older states already. So the process is recorded first,
  * and StatePath cannot keep it from being managed. */
 bool guest_adopt_new_process(struct guest *g)
 {
@@ -530,6 +538,8 @@ bool guest_adopt_new_process(struct guest *g)
         guest_read_held(g);
         struct launch launch = launch_read_definition(&from);
 
+        if (from.source != nullptr) /* A former driver has taken over a managed save image. */
+            invalidate_saved_state(&from, nullptr);
         if (take_over_boot_state_dir(&launch) == DRIVER_DONE)
             launch_record_devices(&launch, GUEST_REPLACED);
     }

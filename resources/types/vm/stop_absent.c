@@ -5,6 +5,7 @@
 #include "resources/schema/given_vm.h"
 #include "resources/types/vm/absence.h"
 #include "resources/types/vm/jobs.h"
+#include "resources/types/vm/managed_save.h"
 #include "resources/types/vm/stop.h"
 #include "resources/types/vm/whereabouts.h"
 
@@ -45,9 +46,14 @@ static bool await_foreign_start(struct guest *g)
 static enum driver_outcome report_stopped_by_other_program(struct guest *g)
 {
     const struct driver *d = g->driver;
+    bool keeps_memory = stop_has_instructions(d) && (d->instruction->uint == ACTION_SAVE ||
+                                                     d->instruction->uint == ACTION_MIGRATE);
 
-    if (stop_has_instructions(d) &&
-        (d->instruction->uint == ACTION_SAVE || d->instruction->uint == ACTION_MIGRATE))
+    if (g->name != nullptr && !stop_turns_guest_off(g) && managed_save_take_over(g))
+        return driver_set_answer(
+            DRIVER_DONE, stop_has_instructions(d) && !keeps_memory ? ERROR_INVALID_STATE : 0,
+            "the guest was saved through libvirt; its next start resumes it");
+    if (keeps_memory)
         return driver_deviate(ERROR_RESOURCE_NOT_ONLINE,
                               "the guest was not running any more, so its memory was not kept");
     if (!stop_turns_guest_off(g) && absence_is_due_to_save(g))

@@ -143,7 +143,8 @@ def test_the_how_tos() -> None:
         # The cold backup replaces the image of a saved guest.
         n1.holdfast("group", "offline", "mail", "--wait")
         n1.sh(f"cp /backup/mail-cold.qcow2 {RESTORED}")
-        restore.type(shell(n1), "vm=turn-off")
+        assert not n1.succeeds("holdfast group offline mail --set vm=turn-off --wait")
+        n1.sh(f"mv -b {RESTORED} /shared/mail.qcow2")
         restore.type(shell(n1), "group online mail --wait", fails=True)
         assert guest.states() == ["saved"]
         restore.type(shell(n1), "vm=discard-state")

@@ -163,7 +163,7 @@ def test_an_export_rebuilds_a_guest_and_shows_no_password(nodes, n1):
     n1.holdfast("report", "--output", "/tmp/report.tar.gz")
     assert "<domain" not in n1.sh("tar -xzOf /tmp/report.tar.gz")
 
-    n1.holdfast("group", "delete", "desk", "--with-resources", "--yes")
+    n1.holdfast("group", "delete", "desk", "--with-resources", "--yes", "--discard-state")
     assert "write the password itself" in command("apply", exported, 1)
     command("apply --wait", in_clear.replace('Domain = "desk"\n', "").replace("offline", "online"))
     assert n1.ask("guest", "show", "desk")["xml"] == table["definition"]

@@ -128,7 +128,7 @@ def test_a_state_from_before_a_restore_is_resumed_once_it_is_renamed(vm):
 
 def test_a_guest_that_cannot_be_stopped_as_asked_runs_on(nodes, new_vm):
     vm = new_vm("StopTimeout=300")
-    vm.n1.sh(f"mount -t tmpfs -o size=64k tmpfs {vm.state_path}")
+    vm.n1.sh(f"mkdir {vm.directory()}; mount -t tmpfs -o size=64k tmpfs {vm.state_path}")
     vm.n1.sh("nsenter -m -t $(systemctl show -P MainPID guests) sh -ec "
              f"'mount -n -t tmpfs -o size=64k tmpfs {vm.state_path}; mkdir {vm.directory()}'")
     vm.online()
@@ -558,12 +558,15 @@ def test_a_paused_copy_without_the_ticket_is_not_resumed(vm):
 
 
 @long
-def test_libvirts_own_saved_state_is_not_resumed(vm):
+def test_a_state_that_libvirt_saved_before_the_first_start_is_dropped_only_on_request(vm):
     vm.virsh(f"'define {vm.xml}; start {vm.name}'")
     vm.wait_until_it_counts()
     vm.virsh(f"managedsave {vm.name}")
     vm.set(f"Domain={vm.name}")
-    assert "managed save image" in vm.loses_its_memory()
+    assert "managed save image" in vm.refuses("online")
+    vm.must("online", instruction="discard-state")
+    vm.wait_until_it_counts()
+    assert vm.boots() == 2
 
 
 @long

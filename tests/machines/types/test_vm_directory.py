@@ -127,7 +127,7 @@ def test_a_new_resource_does_not_resume_the_memory_of_a_deleted_one(new_vm):
     vm = new_vm(disk="hidden")  # No stamp shows that such a disk has changed.
     vm.online()
     vm.offline("save")
-    vm.n1.holdfast("resource", "delete", vm.name)
+    vm.n1.holdfast("resource", "delete", vm.name, "--discard-state")
     vm.n1.holdfast("resource", "create", f"{vm.group}/{vm.name}", "--type", "vm", *vm.properties)
     vm.online()
     assert vm.boots() == 2

@@ -71,7 +71,7 @@ def test_only_the_cluster_starts_or_moves_its_guest(nodes, new_vm):
     said = refusal(n2, f"restore {vm.directory()}/{vm.file('*.saved').name}")
     assert "is Offline on n2" in said and f"`holdfast group online {vm.group}`" in said
     assert f"`holdfast group online {vm.group} --node n1`" in refusal(n1, f"create {vm.xml}")
-    n1.holdfast("resource", "delete", vm.name)
+    n1.holdfast("resource", "delete", vm.name, "--discard-state")
     starts(vm, n2)
 
 

@@ -180,6 +180,7 @@ def test_a_saved_guest_is_not_resumed_into_a_snapshot_that_was_taken_meanwhile(n
     vm.online()
     vm.offline("save")
     vm.virsh(f"snapshot-create-as {vm.name} before {EXTERNAL}")
+    wait_for(lambda: any("saved with the disk" in text for text in warnings(vm)), "it warns", 60)
     assert "which a snapshot or an edit has replaced" in vm.refuses("online", "--node", "n2")
     assert vm.states() == ["saved"]
     vm.must("online", instruction="discard-state")

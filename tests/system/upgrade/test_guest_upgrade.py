@@ -110,6 +110,8 @@ def test_guests_with_uefi_and_a_tpm_go_on_under_either_release_and_at_the_new_le
         save()
         upgrade(n1)
         hosts.wait_for(lambda: n1.succeeds("holdfast cluster update-level"), "the level rises", 60)
+        assert n1.ask("group", "show", "mail")["saved"]
+        assert not n1.ask("group", "show", "idle")["saved"]
         resume(n2)
         n1.holdfast("group", "online", "idle", "--node", "n2", "--wait")
         assert variables(n2, "idle").read_bytes() == b"idle" * 1024

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "resources/types/vm/checks/actual.h"
 #include "resources/types/vm/file.h"
 #include "resources/types/vm/launch.h"
 #include "resources/types/vm/record/firmware.h"
@@ -91,13 +92,15 @@ static bool store_firmware(struct sync *s, const struct launch *l)
     return store_record(s, l, before);
 }
 
-/* The record keeps a node that does not see the directory from creating another one. */
+/* The record keeps a node that does not see the directory from creating another one. If the guest's
+ * group mounts StatePath, that mount may hide this directory, and only a start records it. */
 static bool have_cluster_record_directory(struct sync *s, const struct launch *l)
 {
-    const char *directory = l->guest->directory;
+    struct driver *d = l->guest->driver;
+    const char *path = driver_text(d, "StatePath");
 
-    if (s->held.files != GUEST_FILES_UNKNOWN || directory == nullptr ||
-        driver_text(l->guest->driver, "StatePath")[0] != '/')
+    if (s->held.files != GUEST_FILES_UNKNOWN || l->guest->directory == nullptr || path[0] != '/' ||
+        driver_provider_may_create(d, path))
         return true;
     const struct held_answer answer = held_claim(s->resource, HELD_HAS_DIRECTORY, s->arena);
 
@@ -161,6 +164,20 @@ static bool check_nothing_is_unstored(const struct guest *g, struct sync *s)
                              s->node, what));
 }
 
+/* libvirt cannot be kept from taking a snapshot. So warn at once that the next start is refused. */
+static bool check_saved_state_fits(struct guest *g, struct sync *s, const struct launch *l)
+{
+    const char *disk = devices_find_disk_replaced_while_off(&l->devices, actual_read_saved(g));
+
+    return disk == nullptr ||
+           fail(
+               s, ERROR_INVALID_STATE,
+               arena_printf(s->arena,
+                            "the guest was saved with the disk %s, which a snapshot or an edit has "
+                            "replaced; undo that, or bring it online with --set vm=discard-state",
+                            disk));
+}
+
 bool stopped_guest_update_records(struct guest *g, struct sync *s)
 {
     struct resumption from;
@@ -170,7 +187,8 @@ bool stopped_guest_update_records(struct guest *g, struct sync *s)
         return true;
     if (!open_records(g, s, &from, &l))
         return check_nothing_is_unstored(g, s);
-    return hand_in_device_changes(s, &l) && update_lists(s, &l, false);
+    return hand_in_device_changes(s, &l) && update_lists(s, &l, false) &&
+           check_saved_state_fits(g, s, &l);
 }
 
 bool stopped_guest_store_before_leaving(struct guest *g, struct sync *s)
