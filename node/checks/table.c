@@ -69,9 +69,9 @@ const struct check_row check_table[CHECK_COUNT] = {
                         .task = "test its firewall for", .finding = "blocks a port of"},
     /* The results for the resources that are not probed come from CHECK_SEARCH. */
     [CHECK_PROBE] = {"probe", SCOPE_RESOURCE, COST_PROBE, .is_for_all_nodes = true,
-                     .run = probe_run, .covers = probe_covers, .need = probe_need,
+                     .run = probes_run, .covers = probes_cover, .need = probes_need,
                      .is_obsolete = probe_is_obsolete, .state_bytes = sizeof(struct watched),
-                     .release = probe_release, .task = "probe for a second instance of",
+                     .release = probes_release, .task = "probe for a second instance of",
                      .finding = "has found an instance of"},
 
     [CHECK_DESCRIPTION] = {"descriptions", SCOPE_RESOURCE, COST_BATCH, .period_ms = 30 * SECOND,

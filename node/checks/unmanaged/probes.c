@@ -213,7 +213,7 @@ static void on_probed(const struct standby_answer *answer, void *data)
     probes_advance_requests(answer->standby);
 }
 
-void probe_run(struct check_job *job, const struct resource *r)
+void probes_run(struct check_job *job, const struct resource *r)
 {
     struct watched *w = watched_of(job);
 
@@ -294,13 +294,13 @@ static void set_counted(struct watched *w, bool is_counted)
 }
 
 /* A job stays while its resource may not run here, so that its next probe is not its first. */
-bool probe_covers(const struct node *self, const struct resource *r)
+bool probes_cover(const struct node *self, const struct resource *r)
 {
     return !self->witness &&
            (r->group->set == NULL || r->group->owner == self->id || unmanaged_is_probed(r));
 }
 
-enum check_need probe_need(struct check_job *job, const struct resource *r)
+enum check_need probes_need(struct check_job *job, const struct resource *r)
 {
     struct watched *w = watched_of(job);
     const struct node *self = find_own_node(job->standby);
@@ -322,7 +322,7 @@ enum check_need probe_need(struct check_job *job, const struct resource *r)
     return NEED_RUN;
 }
 
-void probe_release(struct check_job *job)
+void probes_release(struct check_job *job)
 {
     set_counted(watched_of(job), false);
     watched_set_found(watched_of(job), false);

@@ -64,11 +64,11 @@ struct unmanaged_state {
     bool follows_boot;  /* The machine had just booted when this daemon started. */
 };
 
-bool probe_covers(const struct node *self, const struct resource *r);
-enum check_need probe_need(struct check_job *job, const struct resource *r);
-void probe_run(struct check_job *job, const struct resource *r);
+bool probes_cover(const struct node *self, const struct resource *r);
+enum check_need probes_need(struct check_job *job, const struct resource *r);
+void probes_run(struct check_job *job, const struct resource *r);
 bool probe_is_obsolete(struct check_job *job);
-void probe_release(struct check_job *job);
+void probes_release(struct check_job *job);
 
 bool machine_has_just_booted(void);
 void probes_note_join(struct standby *s);
