@@ -53,6 +53,7 @@ static void add_storage(struct list *l, const struct xml *e, enum path_use use)
         return;
     add_path(l, xml_get(source, "file"), use);
     add_path(l, xml_get(source, "dev"), use);
+    add_path(l, xml_get(source, "path"), use); /* The socket of a vhost-user disk. */
     if (!xml_is(source, "volume", ""))
         add_path(l,
                  arena_printf(e->arena, "volume %s/%s", xml_get(source, "pool"),
@@ -82,10 +83,13 @@ static void add_uefi_variables(struct list *l, const struct xml *os, const char 
     add_path(l, xml_text(xml_find(os, "nvram")), PATH_WRITTEN);
     add_storage(l, xml_find(os, "nvram"), PATH_WRITTEN);
     add_path(l, xml_get(xml_find(os, "varstore"), "path"), PATH_WRITTEN);
+    if (xml_is(xml_find(os, "loader"), "readonly", "no")) /* It holds the variables itself. */
+        add_path(l, xml_text(xml_find(os, "loader")), PATH_WRITTEN);
     if (l->first != before || (!xml_is(os, "firmware", "efi") && xml_find(os, "loader") == nullptr))
         return;
     add_path(l, arena_printf(os->arena, LIBVIRT_DIR "nvram/%s_VARS.fd", guest), PATH_WRITTEN);
     add_path(l, arena_printf(os->arena, LIBVIRT_DIR "nvram/%s_VARS.qcow2", guest), PATH_WRITTEN);
+    add_path(l, arena_printf(os->arena, LIBVIRT_DIR "nvram/%s_VARS.raw", guest), PATH_WRITTEN);
     add_path(l, arena_printf(os->arena, LIBVIRT_DIR "varstore/%s.json", guest), PATH_WRITTEN);
 }
 
@@ -102,6 +106,10 @@ const struct guest_path *guest_paths_read(const char *xml, struct arena *a)
             add_path(&l, xml_get(xml_find(e, "backend/source"), "path"), PATH_WRITTEN);
     for (const struct xml *e = xml_find(domain, "devices/disk"); e != nullptr; e = xml_next(e))
         add_storage(&l, e, use_of_disk(e));
+    for (const struct xml *e = xml_find(domain, "devices/memory"); e != nullptr; e = xml_next(e))
+        if (xml_find(e, "target/readonly") == nullptr && !xml_is(e, "access", "private"))
+            add_path(&l, xml_text(xml_find(e, "source/path")), PATH_WRITTEN);
+    add_path(&l, xml_text(xml_find(domain, "devices/pstore/path")), PATH_WRITTEN);
     return l.first;
 }
 

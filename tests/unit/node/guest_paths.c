@@ -131,6 +131,11 @@ Test(guest_paths, only_readers_and_shareable_disks_go_together)
         {"<os firmware='efi'/>", OS("<nvram>/var/lib/libvirt/qemu/nvram/mail_VARS.fd</nvram>"),
          "/var/lib/libvirt/qemu/nvram/mail_VARS.fd"},
         {"<os firmware='efi'/>", "<os firmware='efi'/>", nullptr},
+        {OS("<loader readonly='no'>/l</loader>"), OS("<loader readonly='no'>/l</loader>"), "/l"},
+        {OS("<loader readonly='yes'>/l</loader>"), OS("<loader>/l</loader>"), nullptr},
+        {DISK("type='unix' path='/s'", ""), DISK("type='unix' path='/s'", ""), "/s"},
+        {IMAGE(""), DEVICES("<memory><source><path>/a</path></source></memory>"), "/a"},
+        {IMAGE(""), DEVICES("<pstore><path>/a</path></pstore>"), "/a"},
         {TPM("emulator"), TPM("emulator"), "/t"},
         {TPM("external"), TPM("external"), nullptr},
     };
