@@ -25,6 +25,7 @@
 #include "node/checks/standby_check.h"
 #include "node/host/config/config.h"
 #include "node/peers/peers.h"
+#include "node/services/executor/service_process.h"
 #include "node/services/groups_together.h"
 #include "resources/inspect/usage.h"
 
@@ -69,6 +70,32 @@ static bool is_running_service(const struct resource *r)
            !name_equal(r->type, "ocf:heartbeat:VirtualDomain");
 }
 
+static void write_services(const struct api *a, const struct resource *const *services,
+                           unsigned count, struct sink *s)
+{
+    sink_kv_array(s, "resources", count);
+    for (unsigned i = 0; i < count; i++) {
+        const struct resource *r = services[i];
+
+        sink_map(s, 3);
+        sink_kv_uint(s, "id", r->id);
+        sink_kv_uint(s, "run", r->operation);
+        sink_kv_int(s, "guardian", executor_get_service_root_pid(a->config.executor, r->id));
+    }
+    sink_kv_array_begin(s, "ports");
+    for (unsigned i = 0; i < count; i++)
+        write_defined_ports(services[i], s);
+    sink_end(s);
+    sink_kv_array_begin(s, "may_differ");
+    for (unsigned i = 0; i < count; i++) {
+        const struct strings *paths = &resource_definition(services[i])->may_differ;
+
+        for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
+            sink_str(s, paths->text + at);
+    }
+    sink_end(s);
+}
+
 void serve_usage(const struct request *r)
 {
     const struct group *g = find_group(r);
@@ -89,16 +116,10 @@ void serve_usage(const struct request *r)
         for (unsigned k = 0; k < all.items[i]->resource_count && count < COUNT(services); k++)
             if (is_running_service(all.items[i]->resources[k]))
                 services[count++] = all.items[i]->resources[k];
+    sink_kv_str(s, "dir", r->api->config.file->data_dir);
+    sink_kv_str(s, "node", r->api->config.file->node);
     write_texts_of_resources(&all, "mounts", resource_mount_point, s);
-    write_usage_question(r->api->config.file, r->api->config.executor, services, count, s);
-    sink_kv_array_begin(s, "ports");
-    for (unsigned i = 0; i < count; i++)
-        write_defined_ports(services[i], s);
-    sink_end(s);
-    sink_kv_array_begin(s, "may_differ");
-    for (unsigned i = 0; i < count; i++)
-        write_strings(&resource_definition(services[i])->may_differ, s);
-    sink_end(s);
+    write_services(r->api, services, count, s);
     discovery_run(r->api, USAGE_VERB, &input, reply_forwarded, r->rpc);
 }
 

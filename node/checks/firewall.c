@@ -3,45 +3,26 @@
 #include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "net/rpc/rpc.h"
-#include "node/checks/check_process.h"
+#include "node/checks/files/describer.h"
 #include "node/checks/files/recorder.h"
 #include "node/checks/port_probe.h"
+#include "node/checks/ports.h"
 #include "node/checks/standby_state.h"
 #include "node/peers/peers.h"
 #include "node/replica/replica.h"
-#include "resources/inspect/usage.h"
 
 enum {
     SERVED_MAX = 32,
     REMEMBER_MS = 600000,
-    STARTING_MS = 30000, /* For this long, a service without a port may be about to open one. */
-    USAGE_MS = 5000,
-    USAGE_BYTES_MAX = 1 << 20,
+    UNDESCRIBED_MS = 15000, /* A run that is younger may have ports that are not known yet. */
 };
-
-static struct firewall_state *state_of(struct check_job *job)
-{
-    return (void *)job->state;
-}
-
-static uint64_t identify_run(const struct resource *r)
-{
-    return r->group->owner + r->group->changed_index + r->since_ms;
-}
-
-static void follow_run(struct check_job *job, const struct resource *r)
-{
-    if (state_of(job)->run != identify_run(r))
-        *state_of(job) = (struct firewall_state){
-            .run = identify_run(r), .run_seen_ms = uv_now(check_job_config(job)->loop)};
-}
 
 static bool group_may_change_firewall(const struct group *g)
 {
@@ -75,8 +56,6 @@ static const char *why_ports_cannot_be_probed(const struct cluster *c, const str
 struct served_test {
     struct standby *standby;
     struct rpc_request *request;
-    uint32_t caller;
-    uint64_t resource, run;
     const char *why_not; /* NULL: the ports are probed. */
 };
 
@@ -119,97 +98,56 @@ static bool port_may_be_published(const struct resource *r)
             if_nametoindex("cni-podman0") != 0);
 }
 
-/* Get the job for a resource that is Online here; NULL if it is not. */
-static struct check_job *find_owners_job(struct standby *s, uint64_t resource)
+static struct client_ports list_ports_to_probe(struct standby *s, const struct resource *r)
 {
-    const struct resource *r = find_resource_online_on(s, resource, s->config.self);
-    struct check_job *job = queue_find_or_add(s, CHECK_FIREWALL, r);
+    const struct check_job *job = queue_find(s, CHECK_DESCRIPTION, r->id);
+    const struct described *described = job != nullptr ? (const void *)job->state : nullptr;
+    struct client_ports all = list_client_ports(r);
 
-    if (job != NULL)
-        follow_run(job, r);
-    return job;
-}
-
-/* `job` is NULL if the ports are not known. The caller then asks again soon. */
-static void scan_standby(struct served_test *k, struct check_job *job)
-{
-    struct standby *s = k->standby;
-
-    if (job == NULL || (state_of(job)->offered.count == 0 &&
-                        uv_now(s->config.loop) < state_of(job)->run_seen_ms + STARTING_MS)) {
-        rpc_reply_error(k->request, RPC_S_SERVER_TOO_BUSY, NULL);
-        s->served_firewall_tests--;
-        free(k);
-        return;
-    }
-    const struct cluster *c = check_job_cluster(job);
-    const struct resource *r = check_job_resource(job);
-    const struct client_ports *ports = &state_of(job)->offered;
-    struct port_scan *scan = port_scan_start(s->config.loop, &s->closing, on_standby_scanned, k);
-
-    k->why_not = why_ports_cannot_be_probed(c, r, k->caller);
-    if (ports->count == 0)
-        k->why_not = "the service was not seen to offer a TCP port";
-    else if (port_may_be_published(r))
-        k->why_not = "the owner has a container bridge";
-    for (unsigned i = 0; k->why_not == nullptr && i < ports->count; i++)
-        port_scan_add(scan, &client_interface(c, r->group, k->caller)->facts.address,
-                      ports->items[i]);
-}
-
-/* A port that the kernel has chosen would be another one after a failover. The ports of a young run
- * may yet change, so they are kept for no longer than its age. */
-static void on_ports_listed(bool, char *output, size_t len, void *data)
-{
-    struct served_test *k = data;
-    struct check_job *job = find_owners_job(k->standby, k->resource);
-    uint64_t now_ms = uv_now(k->standby->config.loop);
-    [[gnu::cleanup(arena_release)]] struct arena a = {};
-    const struct value *usage = NULL;
-
-    if (job == NULL || state_of(job)->run != k->run) {
-        scan_standby(k, NULL);
-        return;
-    }
-    struct firewall_state *state = state_of(job);
-
-    state->offered = list_client_ports(check_job_resource(job));
-    if (msgpack_read((const uint8_t *)output, len, &a, &usage) == 0)
-        state->known_until_ms = now_ms + MIN(now_ms - state->run_seen_ms, (uint64_t)REMEMBER_MS);
-    VALUE_EACH (p, value_get(usage, "ports"))
-        if (!value_is_true(p, "udp") && !value_is_true(p, "ephemeral"))
-            client_ports_add(&state->offered, (uint16_t)value_number(p, "port"));
-    scan_standby(k, job);
+    for (unsigned i = 0; described != nullptr && i < described->ports.count; i++)
+        client_ports_add(&all, described->ports.items[i]);
+    return all;
 }
 
 void firewall_serve(struct standby *s, uint32_t caller, const struct value *params,
                     struct rpc_request *request)
 {
-    struct check_job *job = s != NULL ? find_owners_job(s, value_number(params, "resource")) : NULL;
-    const struct check_program usage = {NULL, USAGE_VERB, USAGE_MS, USAGE_BYTES_MAX,
-                                        on_ports_listed};
-    struct message input;
+    const struct resource *r =
+        s != NULL ? find_resource_online_on(s, value_number(params, "resource"), s->config.self)
+                  : NULL;
+    const struct client_ports ports =
+        r != NULL ? list_ports_to_probe(s, r) : (struct client_ports){};
 
-    if (job == NULL || s->served_firewall_tests >= SERVED_MAX) {
+    if (r == NULL || s->served_firewall_tests >= SERVED_MAX ||
+        (ports.count == 0 && clock_wall_ms() < r->since_ms + UNDESCRIBED_MS)) {
         rpc_reply_error(request, RPC_S_SERVER_TOO_BUSY, NULL);
         return;
     }
-    const struct resource *r = check_job_resource(job);
+    const struct cluster *c = replica_cluster(s->config.replica);
     struct served_test *k = xmalloc(sizeof *k);
+    struct port_scan *scan = port_scan_start(s->config.loop, &s->closing, on_standby_scanned, k);
 
-    *k = (struct served_test){s, request, caller, r->id, .run = state_of(job)->run};
+    *k = (struct served_test){s, request, why_ports_cannot_be_probed(c, r, caller)};
     s->served_firewall_tests++;
-    if (!recorder_observes_type(r)) {
-        state_of(job)->offered = list_client_ports(r);
-    } else if (uv_now(s->config.loop) >= state_of(job)->known_until_ms) {
-        write_usage_question(s->config.file, s->config.executor, &r, 1, message_begin_map(&input));
-        check_process_start(s, usage, &input, k);
-        return;
-    }
-    scan_standby(k, job);
+    if (ports.count == 0)
+        k->why_not = "the service was not seen to offer a TCP port";
+    else if (port_may_be_published(r))
+        k->why_not = "the owner has a container bridge";
+    for (unsigned i = 0; k->why_not == nullptr && i < ports.count; i++)
+        port_scan_add(scan, &client_interface(c, r->group, caller)->facts.address, ports.items[i]);
 }
 
 /* -------------------------------------------------------------- on the standby */
+
+static struct firewall_state *state_of(struct check_job *job)
+{
+    return (void *)job->state;
+}
+
+static uint64_t identify_run(const struct resource *r)
+{
+    return r->group->owner + r->group->changed_index + r->since_ms;
+}
 
 /* Get the resource if it still runs as it did when the test began. */
 static const struct resource *find_tested_resource(struct check_job *job)
@@ -315,10 +253,8 @@ enum check_need firewall_need(struct check_job *job, const struct resource *r)
 {
     bool is_online = r->state == RESOURCE_ONLINE;
 
-    if (r->group->owner == check_job_config(job)->self) {
-        follow_run(job, r);
+    if (r->group->owner == check_job_config(job)->self)
         return is_online && job->has_fault ? NEED_NOTHING : NEED_WAIT;
-    }
     return is_online && r->group->operation.kind == OPERATION_NONE ? NEED_RUN : NEED_WAIT;
 }
 
@@ -329,7 +265,8 @@ void firewall_run(struct check_job *job, const struct resource *r)
     struct rpc_conn *conn = obstacle == NULL ? peers_get(config->peers, r->group->owner) : NULL;
     struct message params;
 
-    follow_run(job, r);
+    if (state_of(job)->run != identify_run(r))
+        *state_of(job) = (struct firewall_state){.run = identify_run(r)};
     if (obstacle != NULL)
         check_job_note(job, recorder_observes_type(r) ? RESULT_NOT_POSSIBLE : RESULT_NOT_NEEDED,
                        obstacle);

@@ -3,11 +3,10 @@
  *
  *   peer.firewall  {resource}  ->  {why_not, probed, filtered: [PORT]}
  *
- * The ports are those that a drill would try: resources/inspect/usage.h. Loop thread. */
+ * The ports are those of the definition, and the recorded ones. Loop thread. */
 #ifndef HOLDFAST_NODE_CHECKS_FIREWALL_H
 #define HOLDFAST_NODE_CHECKS_FIREWALL_H
 
-#include "node/checks/ports.h"
 #include "node/checks/queue.h"
 
 /* Only a port that is filtered here costs the running service a connection, and seldom. */
@@ -17,9 +16,6 @@ struct firewall_state {
     uint16_t blocked_port; /* The first of them that the owner serves; 0: none. */
     bool has_passing_port; /* The firewall filters only some of the service's ports. */
     uint64_t known_until_ms;
-    /* The owner keeps the ports that it has last seen, until `known_until_ms`. */
-    uint64_t run_seen_ms;
-    struct client_ports offered;
 };
 
 enum check_need firewall_need(struct check_job *job, const struct resource *r);

@@ -15,8 +15,6 @@
 #include "net/address.h"
 #include "net/socket.h"
 #include "node/checks/standby_check.h"
-#include "node/host/config/config.h"
-#include "node/services/executor/service_process.h"
 #include "node/services/executor/stop_timeouts.h"
 #include "resources/schema/given_container.h"
 
@@ -134,20 +132,6 @@ void write_defined_ports(const struct resource *r, struct sink *s)
         sink_map(s, 2);
         sink_kv_uint(s, "port", l.items[i].number);
         sink_kv_bool(s, "udp", l.items[i].is_udp);
-    }
-}
-
-void write_usage_question(const struct config *file, const struct executor *executor,
-                          const struct resource *const *services, unsigned count, struct sink *s)
-{
-    sink_kv_str(s, "dir", file->data_dir);
-    sink_kv_str(s, "node", file->node);
-    sink_kv_array(s, "resources", count);
-    for (unsigned i = 0; i < count; i++) {
-        sink_map(s, 3);
-        sink_kv_uint(s, "id", services[i]->id);
-        sink_kv_uint(s, "run", services[i]->operation);
-        sink_kv_int(s, "guardian", executor_get_service_root_pid(executor, services[i]->id));
     }
 }
 

@@ -5,8 +5,6 @@
 
 #include "groupmgr/groupmgr.h"
 
-struct config;
-struct executor;
 struct type;
 
 struct port_conflict {
@@ -37,9 +35,6 @@ void client_ports_add(struct client_ports *l, uint16_t port);
 struct client_ports list_client_ports(const struct resource *r);
 /* Write an item {port, udp} for each port that a health check of `r` uses, or that it publishes. */
 void write_defined_ports(const struct resource *r, struct sink *s);
-/* Write the pairs with which resources/inspect/usage.h finds the ports of running `services`. */
-void write_usage_question(const struct config *file, const struct executor *executor,
-                          const struct resource *const *services, unsigned count, struct sink *s);
 
 /* Get the first floating IP of `g` that is Online; NULL: none. */
 const struct resource *find_floating_ip(const struct group *g);

@@ -194,12 +194,14 @@ bool group_follows_another(const struct group *g)
 /* Write what a configuration test may miss on a standby. */
 static void write_config_test_excuses(const struct resource *r, struct sink *s)
 {
+    const struct strings *paths = &resource_definition(r)->may_be_missing;
     const struct groups_together together = find_groups_together(r->group);
 
     write_texts_of_resources(&together, "provider_mounts", resource_mount_point, s);
     write_texts_of_resources(&together, "floating_addresses", resource_floating_address, s);
     sink_kv_array_begin(s, "may_be_missing");
-    write_strings(&resource_definition(r)->may_be_missing, s);
+    for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
+        sink_str(s, paths->text + at);
     sink_end(s);
 }
 

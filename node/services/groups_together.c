@@ -23,9 +23,3 @@ void write_texts_of_resources(const struct groups_together *all, const char *key
     }
     sink_end(s);
 }
-
-void write_strings(const struct strings *texts, struct sink *s)
-{
-    for (size_t at = 0; at < texts->len; at += strlen(texts->text + at) + 1)
-        sink_str(s, texts->text + at);
-}

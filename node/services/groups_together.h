@@ -11,7 +11,5 @@ const char *resource_floating_address(const struct resource *r);
 /* Write the pair `key` of a map: the texts that `text_of` gives for the groups' resources. */
 void write_texts_of_resources(const struct groups_together *all, const char *key,
                               const char *(*text_of)(const struct resource *), struct sink *s);
-/* Write each of `texts` as an item of an open array. */
-void write_strings(const struct strings *texts, struct sink *s);
 
 #endif

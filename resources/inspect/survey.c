@@ -227,6 +227,17 @@ static void compare_same_file(struct survey *s, const struct described_path *the
                            : "";
 }
 
+/* A port that the kernel may have chosen would be another one after a failover. */
+static void write_client_ports(const struct survey *s, const struct start_record *record)
+{
+    sink_kv_array_begin(s->answer, "client_ports");
+    for (const struct record_port *p = record->ports; p < record->ports + record->port_count; p++)
+        if (strcmp(p->protocol, "tcp") == 0 && !text_starts_with(p->address, "127.") &&
+            strcmp(p->address, "::1") != 0 && !port_is_ephemeral(p->port))
+            sink_uint(s->answer, p->port);
+    sink_end(s->answer);
+}
+
 static void describe_resource(struct survey *s)
 {
     [[gnu::cleanup(bytes_release)]] struct bytes encoded = BYTES_INIT;
@@ -252,6 +263,7 @@ static void describe_resource(struct survey *s)
 
     store_specification(s, encoded.data, encoded.len);
     write_extent(s, &d, digest);
+    write_client_ports(s, &record);
     if (digest != value_number(s->request, "known_digest"))
         sink_kv_bin(s->answer, "specification", encoded.data, encoded.len);
 }

@@ -28,6 +28,7 @@
  *   taken_ms       the wall time of the record
  *   gap            a clause that says what could not be seen or compared, or ""
  *   files, directories, ports  how many were described or compared
+ *   client_ports   describe-files: the TCP ports on which other machines may reach the service
  *   findings       an array of {kind, topic, path, text, remedy}, the most telling of each kind
  * first
  *

@@ -320,6 +320,9 @@ static void on_described(struct survey_job *survey, const struct value *result)
     else if (obstacle.why == NULL && announced.value == 0)
         obstacle =
             (struct obstacle){gap[0] != '\0' ? gap : "the record of its start is lost", false};
+    described_of(job)->ports.count = 0;
+    VALUE_EACH (port, value_get(result, "client_ports"))
+        client_ports_add(&described_of(job)->ports, (uint16_t)port->uint);
     answer_items(job, obstacle, result);
     if (obstacle.why == NULL && is_compared_elsewhere(job, check_job_resource(job)))
         check_job_record(job, job->check, &(struct check_results){&announced, 1, 1});

@@ -15,6 +15,7 @@
 #define HOLDFAST_NODE_CHECKS_FILES_DESCRIBER_H
 
 #include "node/checks/files/survey_queue.h"
+#include "node/checks/ports.h"
 
 enum { SPECIFICATIONS_PER_CALL_MAX = 64 };
 
@@ -23,7 +24,8 @@ struct described {
     uint64_t run, online_ms;  /* The `operation` that was last seen Online, and since when. */
     /* The wall time at which that run was ordered, at the earliest. */
     uint64_t started_run, started_ms;
-    uint64_t described_run; /* The run that the last process was asked to describe. */
+    uint64_t described_run;    /* The run that the last process was asked to describe. */
+    struct client_ports ports; /* The ports of the last description. */
 };
 
 extern const struct survey_plan description_plan;

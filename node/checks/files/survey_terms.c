@@ -98,6 +98,12 @@ bool survey_settings_are_pending(const struct resource *r)
     return false;
 }
 
+static void write_paths(const struct strings *paths, struct sink *s)
+{
+    for (size_t at = 0; at < paths->len; at += strlen(paths->text + at) + 1)
+        sink_str(s, paths->text + at);
+}
+
 void survey_write_terms(const struct cluster *c, const struct resource *r, uint32_t owner,
                         bool is_comparison, struct sink *s)
 {
@@ -114,17 +120,17 @@ void survey_write_terms(const struct cluster *c, const struct resource *r, uint3
     write_texts_of_resources(&together, "mounts", resource_mount_point, s);
     write_texts_of_resources(&together, "floating_addresses", resource_floating_address, s);
     sink_kv_array_begin(s, "may_differ");
-    write_strings(&definition->may_differ, s);
+    write_paths(&definition->may_differ, s);
     /* Data that stays behind has a warning of its own, and no copy would cure it. */
     for (const struct data_place *p = nullptr;
          is_comparison && (p = resource_next_data_place(r, p)) != nullptr;)
         if (p->kind == DATA_ON_OWN_DISK)
             sink_str(s, p->path);
     if (is_comparison)
-        write_strings(&definition->same_files, s);
+        write_paths(&definition->same_files, s);
     sink_end(s);
     sink_kv_array_begin(s, "may_be_missing");
-    write_strings(&definition->may_be_missing, s);
+    write_paths(&definition->may_be_missing, s);
     sink_end(s);
 }
 
@@ -168,7 +174,7 @@ void survey_write_start(const struct cluster *c, const struct resource *r,
     }
     sink_kv_uint(s, "group_started_ms", first_ms);
     sink_kv_array_begin(s, "same_files");
-    write_strings(&resource_definition(r)->same_files, s);
+    write_paths(&resource_definition(r)->same_files, s);
     sink_end(s);
     if (find_volumes(r) != NULL)
         write_volumes(find_volumes(r), s);

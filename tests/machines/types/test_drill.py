@@ -4,6 +4,7 @@ import json
 import pytest
 from disks import shared_disk
 from hosts import cluster
+from waiting import wait_for
 
 pytestmark = pytest.mark.long
 
@@ -77,8 +78,8 @@ def test_a_firewall_on_the_standby_fails_although_no_property_names_the_port(nod
         nft add rule inet host input iifname eth0 tcp dport 8080 drop""")
     try:
         shop = drill(nodes, "/srv/shop/live/rows holds")
-        # The standing check knows the ports that the drill has listed, although the run is young.
-        assert "firewall blocks TCP port 8080" in nodes[0].sh("holdfast cluster validate || :")
+        wait_for(lambda: "firewall blocks TCP port 8080" in
+                 nodes[0].sh("holdfast cluster validate || :"), "the standing check names it", 240)
     finally:
         nodes[1].sh("nft delete table inet host")
     assert shop["text"] == (f"on n2, TCP port 8080 at {ADDRESS} did not answer n1: a firewall "
