@@ -83,7 +83,7 @@ static void add_uefi_variables(struct list *l, const struct xml *os, const char 
     add_path(l, xml_text(xml_find(os, "nvram")), PATH_WRITTEN);
     add_storage(l, xml_find(os, "nvram"), PATH_WRITTEN);
     add_path(l, xml_get(xml_find(os, "varstore"), "path"), PATH_WRITTEN);
-    if (xml_is(xml_find(os, "loader"), "readonly", "no")) /* It holds the variables itself. */
+    if (xml_is(xml_find(os, "loader"), "readonly", "no")) /* The loader has the variables. */
         add_path(l, xml_text(xml_find(os, "loader")), PATH_WRITTEN);
     if (l->first != before || (!xml_is(os, "firmware", "efi") && xml_find(os, "loader") == nullptr))
         return;

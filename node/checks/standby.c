@@ -61,7 +61,7 @@ static void notify_other_nodes(struct standby *s, uint64_t now_ms)
 
         if (conn != NULL)
             rpc_notify(conn, "peer.lacks", message_bytes(&m));
-        else if (n->id != s->config.self && n->state != NODE_DOWN) /* It is being dialled. */
+        else if (n->id != s->config.self && n->state != NODE_DOWN) /* A connection is coming. */
             s->send_at_ms = now_ms + 1;
     }
     message_release(&m);

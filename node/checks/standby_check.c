@@ -290,7 +290,7 @@ static const struct value *make_question(const struct standby_config *config,
                                          const struct resource *r, enum standby_depth depth,
                                          struct arena *a)
 {
-    static const struct value empty = {.type = VALUE_MAP}; /* It makes the check fail. */
+    static const struct value empty = {.type = VALUE_MAP}; /* An empty input fails the check. */
     struct message m;
 
     write_check_input(replica_cluster(config->replica), r, depth, config->self, message_begin(&m));
@@ -368,7 +368,7 @@ static void finish_check(struct standby_check *k)
     struct disk_report *disk = &k->answer.disk;
     const char *lack = k->answer.lack != NULL ? k->answer.lack : "";
 
-    if (is_missing_prerequisite(lack)) /* It voids the disk prediction. */
+    if (is_missing_prerequisite(lack)) /* The disk prediction is then void. */
         disk->guard = DISK_GUARD_UNKNOWN;
     disk->why = disk->guard != DISK_GUARD_UNKNOWN ? copy_sanitized_line(k, disk->why) : lack;
     k->answer.standby->requested_checks -= k->is_requested;

@@ -49,13 +49,13 @@ struct group_proposal {
     const struct group *existing; /* The group that the service is added to; NULL: a new one. */
     const char *prefix;           /* Of the names of new resources. */
     const struct value *data;     /* The directories of `found` that `existing` does not mount. */
-    /* Those of `data` that are on the node, and in a container's own layer, as texts; or NULL. */
+    /* The paths of `data` on the node, and those in a container's own layer, as texts; or NULL. */
     const char *local_data, *layer_data;
     const char *host_name; /* The value of HostName; or NULL. */
     bool is_container, is_guest;
     bool is_incomplete; /* Values that may be secrets are withheld. */
 
-    bool asks_for_homes; /* It is open whether the `homes` of `found` are data. */
+    bool asks_for_homes; /* The user has yet to say whether the `homes` of `found` are data. */
     const char *address; /* NULL: not answered; "": none. */
     enum data_home home;
     const char *storage;   /* With DATA_STORAGE: as it was named. */

@@ -400,7 +400,7 @@ bool comparison_covers(const struct node *, const struct resource *r)
     return survey_covers(r);
 }
 
-/* What this node has described as the owner serves it later as a standby. */
+/* A former owner keeps its own description, and compares itself with that as a standby. */
 static void follow_own_description(struct comparison *e, const struct resource *r)
 {
     const struct standby_config *config = check_job_config(e->survey.job);

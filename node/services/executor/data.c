@@ -159,7 +159,7 @@ static bool is_made_by_group(const struct executor *x, const struct group *g, co
     return false;
 }
 
-/* Such a mount may outlast its run, or be missing. Neither says anything new about the data. */
+/* A group's mount may outlast its run, or be missing. Neither says anything new about the data. */
 static bool is_below_known_group_mount(const struct resource *r, const char *path,
                                        const struct mount *m)
 {
@@ -292,7 +292,7 @@ static void note_named_paths(struct executor *x, const struct resource *r)
                 note_path(x, r, path, true);
 }
 
-/* What is written through a bind mount is data at its source. Nothing watches those writes. */
+/* The source of a bind mount counts as data, because nothing watches the writes through it. */
 static void note_source_of_bind(struct executor *x, const struct resource *r)
 {
     const char *options = resource_text_property(r, "Options");

@@ -142,7 +142,7 @@ static char *read_new_text(struct subject *s, const struct found_path *f)
     return f->kind == PATH_FILE ? file_contents_text(f, TEXT_BYTES_MAX, s->a) : nullptr;
 }
 
-/* What is in use of sites-available and the like has a link elsewhere. */
+/* A file in sites-available or the like is in use only through a link elsewhere. */
 static bool is_not_in_use(struct subject *, const char *path)
 {
     return name_is_leftover(path_name(path)) || strstr(path_name(path), "-available") != nullptr;

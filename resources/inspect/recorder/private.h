@@ -45,7 +45,7 @@ struct service {
     struct value defines;    /* Paths that are yet to be noted. In `arena`. */
 
     struct written_data written;
-    struct units containers;   /* Those that the service has started through an engine. */
+    struct units containers;   /* The containers that an engine runs for the service. */
     uint64_t writers_visit_ms; /* When its processes are next searched for open data files. */
     uint64_t missed_since_ms;  /* Not 0: writes since then may have caused no event. */
     bool has_outage;           /* The service has run before this process. */

@@ -33,7 +33,7 @@ constexpr unsigned PLACES_MAX = 32;
 constexpr unsigned PROCESSES_MAX = 32;
 
 struct suspect {
-    uint64_t due_ms, until_ms; /* It is judged again and again until `until_ms`. */
+    uint64_t due_ms, until_ms; /* The path is judged repeatedly until `until_ms`. */
     uint64_t since_ms;         /* For a directory: older files in it are of other writers. */
     unsigned depth;            /* How many levels of a directory are searched. */
     UT_hash_handle hh;
@@ -351,8 +351,8 @@ uint64_t written_data_judge(struct written_data *w, bool is_final)
     return w->places != nullptr ? MIN(next_ms, w->recheck_ms) : next_ms;
 }
 
-/* Nothing says whose view a path has, so each reading is a suspect. The wrong ones are no files
- * that have just changed. */
+/* An event's path may be as the node sees it or as the service does, so both become suspects. The
+ * wrong one names no file that has just changed. */
 static void add_readings(struct written_data *w, const char *path, struct suspect terms)
 {
     [[gnu::cleanup(arena_release)]] struct arena a = {};
