@@ -14,10 +14,11 @@
  * a driver that asks many times in a second (resources/types/postgresql/cluster.h):
  *
  *   {index, incarnation, epoch, keeps_wal, properties, attributes, floating,
- *    copies: [{node, hosts, addresses, wanted, runs, promoted, target, attributes}]}
+ *    copies: [{node, hosts, addresses, wanted, runs, hung, promoted, target, attributes}]}
  *
  * Each `attributes` is a map of those whose names end with the clone's name, secret ones included.
  * `wanted` says that no operator has taken the copy offline, even if its node is down or drained.
+ * `hung` says that the copy has failed by a timeout and is not back yet, although its node is up.
  * `promoted` says that the promotion runs on that node, or is starting or stopping there, and
  * `target` that it is being moved there. `floating` has the floating IPs of the promotion's group,
  * `hosts` where the node is reached, and `addresses` all of the node's own, each with commas. */
@@ -190,7 +191,7 @@ static void write_clone_instance(const struct cluster *c, const struct resource 
     const struct resource *p = promotion_of_instance(copy);
     const struct resource *promotion = resource_promotion(copy);
 
-    sink_map(s, 8);
+    sink_map(s, 9);
     sink_kv_str(s, "node", n->name);
     sink_kv_str(s, "hosts", format_node_addresses(c, n, a));
     sink_kv_str(s, "addresses", format_interface_addresses(n, a));
@@ -198,6 +199,9 @@ static void write_clone_instance(const struct cluster *c, const struct resource 
     sink_kv_bool(s, "target", promotion != NULL && promotion->group->operation.target == n->id);
     sink_kv_bool(s, "runs",
                  copy->state == RESOURCE_ONLINE || copy->state == RESOURCE_OFFLINE_PENDING);
+    sink_kv_bool(s, "hung",
+                 (copy->state == RESOURCE_FAILED || copy->state == RESOURCE_ONLINE_PENDING) &&
+                     copy->status_code == ERROR_RESOURCE_CALL_TIMED_OUT && n->state != NODE_DOWN);
     sink_kv_bool(s, "promoted",
                  p != NULL && p->state != RESOURCE_OFFLINE && p->state != RESOURCE_FAILED);
     write_attributes(c, n->id, copy->original->name, s);

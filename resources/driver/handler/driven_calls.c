@@ -129,6 +129,11 @@ static void on_driver_timeout(void *data)
     /* After the monitor process was frozen, its timers run before it reads the driver's reply. */
     if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
         arm_driver_timeout(h, 0);
+    /* A standby can replace such a primary, so it does not wait for a driver that cannot die. */
+    else if (h->replacing && h->context->type->suspends_promoted && driven_is_promoted(h) &&
+             !driven_is_in_maintenance(h))
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_CALL_TIMED_OUT,
+                    "the resource's driver hangs in the kernel: check its disk");
     else if (may_restart_driver(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
         driven_replace_driver(h);
 }

@@ -80,6 +80,7 @@ static struct copy parse_instance_state(struct instance *in, const struct value 
         .is_target = value_is_true(item, "target"),
         .is_wanted = value_is_true(item, "wanted"),
         .runs = runs,
+        .has_hung = value_is_true(item, "hung"),
         .is_promoted = value_is_true(item, "promoted"),
         .has_score = runs && get_attribute(in, item, SCORE_PREFIX)[0] != '\0',
         .accepts_loss = strtoull(get_attribute(in, item, CONSENT_PREFIX), NULL, 10),
@@ -131,9 +132,12 @@ static bool parse_cluster_view(struct instance *in)
     return true;
 }
 
-/* Wait for our last write: the Raft leader confirms a write before this node has applied it. */
+/* Wait for our last write: the Raft leader confirms a write before this node has applied it. Wait
+ * only once: a node whose disk hangs never applies it, and the server must be watched meanwhile. */
 static bool refresh_cluster_view(struct instance *in)
 {
+    bool was_lost = answer == nullptr;
+
     for (uint64_t begin_ms = clock_boot_ms();; poll(NULL, 0, APPLY_MS)) {
         struct message params;
 
@@ -142,7 +146,7 @@ static bool refresh_cluster_view(struct instance *in)
         if (answer != NULL && value_number(answer, "index") >= written_index &&
             parse_cluster_view(in))
             return true;
-        if (answer == NULL || is_damaged || elapsed_ms(begin_ms) > CALL_MS)
+        if (was_lost || answer == NULL || is_damaged || elapsed_ms(begin_ms) > CALL_MS)
             break;
     }
     answer = NULL;

@@ -32,7 +32,8 @@ static struct {
     uint64_t blocked_ms;
 } cutoff;
 
-/* Log in as a WAL sender, as the stream does: clients may have taken all other connections. */
+/* Log in as a WAL sender, as the stream does. A server that refuses the login is reached, too: it
+ * may have no sender left, or recover from a crash, which its own driver judges. */
 static void try_login(struct instance *in, struct login *l, unsigned copy)
 {
     const char *conninfo =
@@ -43,7 +44,7 @@ static void try_login(struct instance *in, struct login *l, unsigned copy)
         l->begun_ms = clock_boot_ms();
     enum sql_outcome outcome = sql_run(&l->session, conninfo, "", STEP_MS);
 
-    if (outcome == SQL_DONE)
+    if (outcome == SQL_DONE || (outcome == SQL_UNREACHED && l->session.is_refused))
         l->reached_ms = clock_boot_ms();
     if (outcome != SQL_SILENT || elapsed_ms(l->begun_ms) > LOGIN_MS)
         sql_close(&l->session);

@@ -36,11 +36,12 @@ enum {
  * pg_stat_replication reads pg_authid, and a lost standby must be dropped while that is locked. */
 static const char status_query[] =
     "SELECT pg_current_wal_flush_lsn() AS flushed, "
-    "pg_snapshot_xmax(pg_current_snapshot()) AS ended, "
+    "pg_xact_status(a.newest::text::xid8) = 'committed' AS is_commit, "
     "current_setting('synchronous_standby_names') AS setting, a.*, r.application_name, "
     "r.pid AS sender, coalesce(r.usesysid = a.own_role, false) AS is_own, "
     "r.state = 'streaming' AS streams, r.flush_lsn, r.sync_priority > 0 AS counts FROM (SELECT "
     "to_regrole('" REPLICATION_USER "')::oid AS own_role, "
+    "pg_snapshot_xmax(pg_current_snapshot())::text::int8 - 1 AS newest, "
     "bool_or(wait_event = 'SyncRep') AS commits_wait, "
     "bool_or(backend_xid IS NOT NULL AND state NOT LIKE 'idle%' OR "
     "backend_type = 'walwriter' AND wait_event_type <> 'Activity') AS writes, "
@@ -61,7 +62,7 @@ static const char create_user_query[] =
 
 struct facts {
     uint64_t flushed;
-    uint64_t ended; /* The ID that follows that of the newest transaction that has ended. */
+    uint64_t committed; /* The ID of the newest transaction that has ended; 0 if it has aborted. */
     struct standbys setting;
     uint64_t streaming;
     uint64_t positions[COPIES_MAX]; /* Of the standbys that stream. */
@@ -85,7 +86,7 @@ static struct {
     struct standbys confirming;
     uint64_t settled_ms, barrier;
     uint64_t flushed, flowed_ms;      /* Flushed WAL position; when it last grew or was idle. */
-    uint64_t ended, ended_ms;         /* As in struct facts; when it last grew or was idle. */
+    uint64_t committed, committed_ms; /* As in struct facts; when it last grew or was idle. */
     uint64_t stuck_ms;                /* See primary_stuck_ms(). */
     uint64_t supported_ms;            /* When a recorded standby last streamed; 0: none has. */
     uint64_t acknowledged, served_ms; /* Sum of the standbys' positions; when they last kept up. */
@@ -96,7 +97,7 @@ static void reset_grace_periods(void)
 {
     for (unsigned i = 0; i < COPIES_MAX; i++)
         primary.streamed_ms[i] = primary.answered_ms[i] = clock_boot_ms();
-    primary.flowed_ms = primary.ended_ms = driver_clock_ms();
+    primary.flowed_ms = primary.committed_ms = driver_clock_ms();
     primary.served_ms = clock_boot_ms();
     primary.settled_ms = primary.barrier = primary.stuck_ms = 0;
 }
@@ -106,7 +107,7 @@ void primary_start_managing(struct instance *in)
     reset_grace_periods();
     primary.changed_ms = primary.had_standby_ms = primary.reached_ms = clock_boot_ms();
     primary.has_checkpoint = false;
-    primary.supported_ms = 0;
+    primary.supported_ms = primary.committed = 0;
     primary.managed_ms = clock_boot_ms();
     in->report = (struct copy_report){.role = ROLE_PRIMARY,
                                       .restart = in->report.restart,
@@ -162,7 +163,7 @@ static bool query_primary_status(struct instance *in, struct facts *ret)
     primary.queried_ms = clock_boot_ms();
     *ret =
         (struct facts){.flushed = wal_position_parse(sql_text(s, 0, "flushed")),
-                       .ended = sql_number(s, 0, "ended"),
+                       .committed = sql_is_true(s, 0, "is_commit") ? sql_number(s, 0, "newest") : 0,
                        .setting = standbys_parse(&in->view, sql_text(s, 0, "setting"), &in->arena),
                        .commits_wait = sql_is_true(s, 0, "commits_wait"),
                        .writes = sql_is_true(s, 0, "writes"),
@@ -402,25 +403,37 @@ static void report_replication_state(struct instance *in, const struct facts *f)
 
 /* Writers that get nowhere may only wait for a lock, or compute. A trial commit tells that from a
  * server that cannot commit. It needs only the WAL, so the disks of the tables are judged by the
- * processes that wait for them. Returns false if the trial has not ended. */
+ * processes that wait for them, unless clients commit meanwhile. Returns false if the trial has not
+ * ended. */
 static bool watch_commits(struct instance *in, const struct facts *f)
 {
     if (!f->writes || f->flushed != primary.flushed)
         primary.flowed_ms = driver_clock_ms();
-    if (!f->writes || f->ended != primary.ended) {
-        primary.ended_ms = driver_clock_ms();
-        primary.stuck_ms = 0;
-    }
+    if (!f->writes || f->committed > primary.committed)
+        primary.committed_ms = driver_clock_ms();
+    uint64_t idle_ms = counted_ms(primary.committed_ms);
+    uint64_t stuck_ms = idle_ms >= TRIAL_MS ? server_survey(in).stuck_ms : 0;
+
+    primary.stuck_ms = MIN(stuck_ms, idle_ms);
     primary.flushed = f->flushed;
-    primary.ended = f->ended;
+    primary.committed = MAX(primary.committed, f->committed);
     if (counted_ms(primary.flowed_ms) < TRIAL_MS)
         return true;
-    uint64_t stuck_ms = server_stuck_ms(in), id = server_try_commit(in);
+    uint64_t id = server_try_commit(in);
 
-    primary.stuck_ms = MIN(stuck_ms, counted_ms(primary.ended_ms));
     primary.flowed_ms = driver_clock_ms();
-    primary.ended = MAX(primary.ended, id + 1);
+    primary.committed = MAX(primary.committed, id);
     return id != 0;
+}
+
+void primary_watch(struct instance *in)
+{
+    struct facts f;
+
+    if (query_primary_status(in, &f))
+        watch_commits(in, &f);
+    else
+        reset_grace_periods();
 }
 
 /* Rewrite the cluster's record of the primary: to finish a promotion, to let standbys that stopped

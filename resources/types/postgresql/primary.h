@@ -9,7 +9,9 @@
 void primary_start_managing(struct instance *in);
 /* Run one reconcile step for the primary, and update `in->report`. Needs a loaded `in->view`. */
 enum driver_outcome primary_reconcile(struct instance *in);
-/* Get for how long no client's transaction has ended, while a process of the server was stuck. */
+/* Watch whether the primary can commit, in place of a reconcile step. Needs no cluster state. */
+void primary_watch(struct instance *in);
+/* Get for how long no client has committed, while a process of the server was stuck. */
 uint64_t primary_stuck_ms(void);
 /* Get how far the primary had flushed its WAL at the last reconcile step. */
 uint64_t primary_wal_position(void);

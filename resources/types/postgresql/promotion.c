@@ -184,6 +184,9 @@ static enum driver_outcome claim_primary_role(struct instance *in)
 
         if (outcome != DRIVER_DONE)
             return outcome;
+        /* A primary that came back during this attempt would be too late to be chosen. */
+        if (basis == ELIGIBLE_NOT && rules_asynchronous_primary_hangs(&in->view))
+            return refuse_promotion(in, "the last primary only hangs, and may have later commits");
         if (basis == ELIGIBLE_BOOTSTRAP && in->database.system == 0) {
             const char *fault = create_database(in);
 
@@ -391,7 +394,9 @@ enum driver_outcome promotion_demote(struct instance *in, enum shutdown_mode mod
 
         /* Only the guardian can kill what a crashed postmaster has left, so the copy must fail. */
         if (shutdown_server(in, mode, true) != DRIVER_DONE || !server_has_exited_cleanly(in))
-            return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_FAILED,
+            return driver_set_answer(DRIVER_BROKEN,
+                                     server_is_tracked() ? ERROR_RESOURCE_CALL_TIMED_OUT
+                                                         : ERROR_RESOURCE_FAILED,
                                      "the server did not shut down, and had to be killed");
         in->report.role = ROLE_STOPPED;
         if (is_lossy_switchover && holds_lease_expiry_ms(in->d->holds) == 0 &&

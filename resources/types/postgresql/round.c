@@ -49,20 +49,35 @@ static enum fitness assess_promotion_fitness(struct instance *in, uint64_t silen
 static uint64_t server_hang_ms(struct instance *in)
 {
     if (in->report.role == ROLE_PRIMARY)
-        return MAX(server_unresponsive_ms(in), in->view.count > 0 ? primary_stuck_ms() : 0);
+        return MAX(server_unresponsive_ms(in), primary_stuck_ms());
     if (!server_is_tracked() || server_is_recovering() || in->report.role < ROLE_STARTING)
         return 0;
     return server_unresponsive_ms(in);
+}
+
+/* Invariant 9 of rules.h: a kill would not free the disk, and no standby may take over. */
+static bool asynchronous_primary_waits_for_disk(struct instance *in)
+{
+    static uint64_t until_ms; /* The server needs a moment to answer after its disk is back. */
+
+    if (in->report.role != ROLE_PRIMARY ||
+        instance_get_numeric_property(in, "Replication") != REPLICATION_ASYNCHRONOUS)
+        return false;
+    if (server_survey(in).waits_for_disk)
+        until_ms = driver_clock_ms() + SILENCE_SHOWN_MS;
+    return driver_clock_ms() < until_ms;
 }
 
 static enum driver_outcome check_server_health(struct instance *in, enum fitness fitness,
                                                uint64_t silence_ms)
 {
     const char *replaced = directory_describe_old_data_dirs(in), *text = NULL;
+    bool has_timed_out = silence_ms > instance_get_numeric_property(in, "HangTimeout");
+    bool is_spared = has_timed_out && asynchronous_primary_waits_for_disk(in);
 
     if (silence_ms > SILENCE_SHOWN_MS)
         driver_keep_clock_sampling(SUSPICION_MS);
-    if (silence_ms > instance_get_numeric_property(in, "HangTimeout"))
+    if (has_timed_out && !is_spared)
         return driver_set_answer(DRIVER_BROKEN, ERROR_RESOURCE_CALL_TIMED_OUT,
                                  "the server has hung for %" PRIu64
                                  " s (HangTimeout): check its disk",
@@ -72,6 +87,9 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
                              "the attribute " RECORD_PREFIX "%s cannot be read, so no copy can be "
                              "promoted: delete it",
                              in->d->copy.instance);
+    else if (is_spared)
+        text = "the server waits for its disk, and the asynchronous standbys may lack commits: "
+               "repair the disk, or power the node off to go on without those commits";
     else if (silence_ms > SILENCE_SHOWN_MS)
         text = "the server does not answer, or cannot write; it is killed after HangTimeout";
     else if (fitness == FITNESS_DISK_FULL)
@@ -159,6 +177,8 @@ static enum driver_outcome reconcile_copy(struct instance *in, const struct copy
                                  in->data);
     if (in->view.count > 0)
         outcome = reconcile_role(in, source);
+    else if (in->report.role == ROLE_PRIMARY)
+        primary_watch(in);
     else if (server_is_tracked())
         server_query(in, "");
     if (outcome != DRIVER_DONE)

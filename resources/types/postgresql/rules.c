@@ -245,15 +245,14 @@ uint64_t rules_data_loss_consent_value(const struct view *v)
     return v->record.version != 0 ? v->record.version : 1;
 }
 
-/* Invariant 9. */
-static bool asynchronous_primary_hangs(const struct view *v)
+bool rules_asynchronous_primary_hangs(const struct view *v)
 {
     const struct record *r = &v->record;
     const struct copy *primary = &v->copies[r->primary];
 
     return (r->standbys.is_lossy != 0 || r->handover.standbys.is_lossy != 0) &&
-           primary->report.role == ROLE_PRIMARY &&
-           (primary->report.waiting != 0 || !primary->is_promoted);
+           (primary->has_hung || (primary->report.role == ROLE_PRIMARY &&
+                                  (primary->report.waiting != 0 || !primary->is_promoted)));
 }
 
 enum eligibility rules_promotion_eligibility(const struct view *v)
@@ -261,7 +260,7 @@ enum eligibility rules_promotion_eligibility(const struct view *v)
     const struct copy *self = &v->copies[v->self];
     uint64_t standbys = select_copies(v, is_standby) & v->record.standbys.members;
     bool is_proof = v->record.version != 0 && !rules_record_is_outdated(v);
-    bool may_succeed = is_proof && !asynchronous_primary_hangs(v);
+    bool may_succeed = is_proof && !rules_asynchronous_primary_hangs(v);
 
     if (v->record.version == 0 && may_become_first_primary(v))
         return ELIGIBLE_BOOTSTRAP;

@@ -35,8 +35,9 @@
  *    epoch proves nothing, and the next promotion is a forced one.
  * 9. Deposing a primary loses no commit, although its server may never stop, or may go on later.
  *    A primary is deposed only by the loss of its score, which proves nothing: invariant 2 still
- *    decides who follows. It does not cover an asynchronous standby. So such a standby is not
- *    promoted while the primary's copy runs and hangs, or runs and has lost the promotion. */
+ *    decides who follows. It does not cover an asynchronous standby. So an asynchronous primary
+ *    that waits for its disk is not killed. If a hang ends in a kill all the same, no such standby
+ *    is promoted until that copy is back, or its node is lost. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_RULES_H
 
@@ -78,6 +79,8 @@ enum eligibility {
     ELIGIBLE_FORCED,
 };
 enum eligibility rules_promotion_eligibility(const struct view *v);
+/* Return whether the standbys must wait for the last primary: invariant 9. */
+bool rules_asynchronous_primary_hangs(const struct view *v);
 /* Get the accept-loss attribute value that forces a promotion; changes with each record write. */
 uint64_t rules_data_loss_consent_value(const struct view *v);
 /* Get the bitmask of absent instances that must return before another may be promoted. */

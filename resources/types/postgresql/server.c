@@ -20,7 +20,6 @@
 #include "base/os/tree.h"
 #include "base/text.h"
 #include "resources/driver/program.h"
-#include "resources/types/postgresql/clients/lock_waits.h"
 #include "resources/types/postgresql/config/access.h"
 #include "resources/types/postgresql/config/conninfo.h"
 #include "resources/types/postgresql/config/settings.h"
@@ -457,8 +456,7 @@ static void note_blocked_query(struct instance *in, const char *query)
     note_lock_wait();
     ask_for_blocker(in);
     if (!lock.is_named)
-        snprintf(lock.advice, sizeof lock.advice, "%s",
-                 lock_waits_survey(in, server.pid, access_superuser(in)).advice);
+        snprintf(lock.advice, sizeof lock.advice, "%s", server_survey(in).advice);
     else if (lock.blocked_count < BLOCKED_MAX)
         lock.blocked[lock.blocked_count++] = query_key(query);
 }
@@ -469,7 +467,7 @@ static void excuse_blocked_login(struct instance *in)
 {
     if (elapsed_ms(lock.surveyed_ms) < QUERY_MS)
         return;
-    const struct process_survey survey = lock_waits_survey(in, server.pid, access_superuser(in));
+    const struct process_survey survey = server_survey(in);
     uint64_t now_ms = driver_clock_ms(), alive_ms = now_ms - MIN(survey.stuck_ms, now_ms);
 
     lock.surveyed_ms = clock_boot_ms();
@@ -636,9 +634,9 @@ uint64_t server_try_commit(struct instance *in)
     return s != NULL ? sql_number(s, 0, "id") : 0;
 }
 
-uint64_t server_stuck_ms(struct instance *in)
+struct process_survey server_survey(struct instance *in)
 {
-    return lock_waits_survey(in, server.pid, access_superuser(in)).stuck_ms;
+    return lock_waits_survey(in, server.pid, access_superuser(in));
 }
 
 void server_request_checkpoint(struct instance *in)

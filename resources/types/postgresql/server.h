@@ -3,6 +3,7 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_SERVER_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_SERVER_H
 
+#include "resources/types/postgresql/clients/lock_waits.h"
 #include "resources/types/postgresql/instance.h"
 #include "resources/types/postgresql/sql.h"
 
@@ -50,9 +51,8 @@ struct session *server_query(struct instance *in, const char *query);
 /* Commit a transaction that changes no data, and waits for no standby. Returns its ID, or 0 if it
  * has not ended within 1 s. server_unresponsive_ms() then counts until it has. */
 uint64_t server_try_commit(struct instance *in);
-/* Get the longest time for which a process of the server has been stopped, or in one wait for the
- * kernel. Only the time counts that these calls have seen. */
-uint64_t server_stuck_ms(struct instance *in);
+/* Look at the server's processes, which needs no login. */
+struct process_survey server_survey(struct instance *in);
 /* Run a CHECKPOINT, and wait for as long as it makes progress. Returns false if it hangs. */
 bool server_checkpoint(struct instance *in);
 /* Ask for a checkpoint, and do not wait for it. */

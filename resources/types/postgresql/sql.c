@@ -31,6 +31,8 @@ static void save_error_message(struct session *s, const char *text)
 
 static enum sql_outcome close_after_error(struct session *s)
 {
+    /* In each language, only the severity of a server's error is followed by two spaces. */
+    s->is_refused = strstr(PQerrorMessage(s->conn), ":  ") != nullptr;
     save_error_message(s, PQerrorMessage(s->conn));
     sql_close(s);
     return SQL_UNREACHED;

@@ -12,6 +12,7 @@ struct session {
     PostgresPollingStatusType polling;
     PGresult *result;     /* The last result of the last query. */
     uint64_t answered_ms; /* When the server last finished a query, by driver_clock_ms(). */
+    bool is_refused;      /* The server itself has caused the last SQL_UNREACHED. */
     char error[256];      /* One-line error message, set by SQL_FAILED and SQL_UNREACHED. */
 };
 

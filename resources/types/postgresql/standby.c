@@ -328,8 +328,7 @@ static const struct session *probe_primary(struct instance *in)
         PROBE_MS);
 
     standby.probed_ms = clock_boot_ms();
-    in->report.refused =
-        outcome == SQL_FAILED || (outcome == SQL_UNREACHED && strstr(s->error, "FATAL") != NULL);
+    in->report.refused = outcome == SQL_FAILED || (outcome == SQL_UNREACHED && s->is_refused);
     snprintf(standby.last_error, sizeof standby.last_error, "%s",
              outcome == SQL_DONE ? "see the server's log"
              : outcome == SQL_SILENT

@@ -82,7 +82,7 @@ struct copy_report {
     uint64_t position; /* The end of the copy's WAL; valid only with `fenced`. */
     uint64_t is_exact; /* `position` is the end of a whole WAL record. */
     uint64_t refused;  /* The primary rejects the copy's connections. */
-    /* The standby gets no WAL, and can log in to another standby, but not to the primary. */
+    /* The standby gets no WAL, and another standby answers its logins, but the primary does not. */
     uint64_t is_cut_off;
     uint64_t waiting; /* The primary's commits have waited for some seconds. */
     uint64_t protocol;
@@ -112,6 +112,7 @@ struct copy {
     const char *addresses; /* All of the node's own IP addresses, likewise. */
     bool is_wanted;        /* No operator has taken the copy offline. Its node may be away. */
     bool runs;
+    bool has_hung;    /* The copy has failed by a timeout, and is not back yet. Its node is up. */
     bool is_distant;  /* The property AsynchronousNodes names the node. */
     bool is_target;   /* The promotion resource is being moved to this node. */
     bool is_promoted; /* The promotion resource is on this node, perhaps starting or stopping. */

@@ -3,22 +3,24 @@ The tests of one cluster leave it whole for the next."""
 import contextlib
 import os
 import subprocess
+import threading
 import time
 from collections.abc import Iterator
 
+import psycopg2
 import pytest
 from disks import shared_disk, why_no_disks
 from harness import bound
 from hosts import Host, wait_for
-from replicated.database import (ADDRESS, PATIENCE_S, PROGRAMS, Database, as_postgres, database,
-                                 postmaster, without_wal)
+from replicated.database import (ADDRESS, CLIENT, PATIENCE_S, PROGRAMS, Database, as_postgres,
+                                 database, postmaster, without_wal)
 from safety import assert_safe
 
 pytestmark = [pytest.mark.skipif(not PROGRAMS, reason="PostgreSQL is not installed"),
               pytest.mark.safety]
 long = pytest.mark.long
 HANG_S = 8
-HOME = "/var/lib/postgresql"
+HOME, STATE = "/var/lib/postgresql", "/var/lib/holdfast"
 BUSY_S = int(os.environ.get("HOLDFAST_TEST_BUSY_SECONDS", "60"))
 
 
@@ -46,7 +48,7 @@ def running() -> Iterator[Database]:
 @pytest.fixture
 def db(running: Database) -> Iterator[Database]:
     yield running
-    running.set("Replication=synchronous")
+    running.set("Replication=synchronous", f"HangTimeout={HANG_S}s", "RestartThreshold=100")
     running.whole()
 
 
@@ -57,12 +59,23 @@ def promote_first_node(db: Database) -> list[Host]:
 
 
 @contextlib.contextmanager
-def frozen(node: Host) -> Iterator[None]:
-    node.sh(f"fsfreeze --freeze {HOME}")
+def frozen(node: Host, path: str = HOME) -> Iterator[None]:
+    node.sh(f"fsfreeze --freeze {path}")
     try:
         yield
     finally:
-        node.sh(f"fsfreeze --unfreeze {HOME}")
+        node.sh(f"fsfreeze --unfreeze {path}")
+
+
+@contextlib.contextmanager
+def frozen_with_driver(db: Database, node: Host) -> Iterator[None]:
+    driver = min(map(int, node.pids("drivers/postgresql serve")))
+    node.sh(f"kill -STOP {driver}")
+    db.set(f"Settings=work_mem={int(time.monotonic()) % 4096 + 4096}kB")
+    time.sleep(2)  # The driver's next round is due to write that setting.
+    with frozen(node):
+        node.sh(f"kill -CONT {driver}")
+        yield
 
 
 @contextlib.contextmanager
@@ -109,13 +122,45 @@ def test_a_primary_whose_disk_hangs_is_replaced_and_follows_after_the_thaw(db: D
 @long
 def test_a_primary_is_replaced_although_its_driver_hangs_on_the_same_disk(db: Database) -> None:
     primary = promote_first_node(db)[0]
-    driver = min(map(int, primary.pids("drivers/postgresql serve")))
-    primary.sh(f"kill -STOP {driver}")
-    db.set("Settings=work_mem=6MB")
-    time.sleep(2)  # The driver's next round is due to write that setting.
-    with frozen(primary):
-        primary.sh(f"kill -CONT {driver}")
+    begin = time.monotonic()
+    with frozen_with_driver(db, primary):
         wait_for_successor(db, primary)
+        print(f"commits have paused for {db.longest_gap(begin):.1f} s")
+        assert "driver hangs in the kernel" in primary.ask(
+            "resource", "show", f"server@{primary.name}")["obstacle"]
+
+
+@long
+@pytest.mark.quiet
+@pytest.mark.parametrize("wal", ["/srv/wal", ""], ids=["tables", "tables_and_wal"])
+def test_a_primary_is_replaced_although_the_state_of_its_node_hangs_too(wal: str) -> None:
+    """The node is not the Raft leader, so it keeps its lease, and its driver loses the state."""
+    if why_no_disks():
+        pytest.skip(why_no_disks())
+    with database(3, f"HangTimeout={HANG_S}s", f"WalDirectory={wal}", lease_ms=2000,
+                  started=False) as db:
+        listed = db.nodes[0].holdfast("node", "list").split("\n")
+        leader = next(line.split()[0] for line in listed if "leader" in line)
+        db.nodes.sort(key=lambda node: node.name != leader)  # The first node answers questions.
+        primary = db.nodes[-1]
+        with (shared_disk([primary.machine], megabytes=500) as data,
+              shared_disk([primary.machine], name="sdy", megabytes=300) as state):
+            primary.sh(f"""mount {data.path} {HOME}; chown postgres: {HOME}
+                systemctl stop holdfastd; cp -a {STATE} /tmp/state; mount {state.path} {STATE}
+                cp -a /tmp/state/. {STATE}; systemctl start holdfastd""")
+            db.nodes[0].wait("node", primary.name, "Up")
+            for node in db.nodes:
+                node.sh("install -d -o postgres /srv/wal")
+            db.start()
+            if db.whole()[0] is not primary:
+                db.switch_over(primary)
+            db.whole()
+            begin = time.monotonic()
+            with frozen(primary), frozen(primary, STATE):
+                wait_for_successor(db, primary)
+            print(f"commits have paused for {db.longest_gap(begin):.1f} s")
+            assert db.longest_gap(begin) < bound(HANG_S + 10)
+            db.whole()
 
 
 @long
@@ -130,14 +175,10 @@ def test_a_move_does_not_wait_for_a_disk_that_hangs(db: Database) -> None:
 
 
 @long
-@pytest.mark.parametrize("mode", ["asynchronous", "synchronous"])
-def test_a_hanging_primary_is_awaited_if_only_it_has_some_commits(db: Database, mode: str) -> None:
-    """With synchronous replication, the primary commits alone."""
-    db.set(f"Replication={mode}")
+def test_a_hanging_primary_is_awaited_if_it_has_committed_alone(db: Database) -> None:
     primary, *standbys = promote_first_node(db)
     with without_wal(*standbys):
-        if mode == "asynchronous":
-            wait_for(lambda: db.record().get("asynchronous"), "commits do not wait", PATIENCE_S)
+        wait_for(lambda: not db.record()["standbys"], "the primary goes on alone", PATIENCE_S)
         db.goes_on()
         with frozen(primary):
             wait_for(lambda: state_of_group(standbys[0]) == "Stalled", "it is shown", PATIENCE_S)
@@ -149,13 +190,82 @@ def test_a_hanging_primary_is_awaited_if_only_it_has_some_commits(db: Database, 
     assert db.whole()[0] is primary
 
 
+def make_asynchronous_without_restarts(db: Database) -> list[Host]:
+    promote_first_node(db)
+    db.set("Replication=asynchronous", "RestartThreshold=0")
+    wait_for(lambda: db.record().get("asynchronous"), "commits do not wait", PATIENCE_S)
+    return db.whole()
+
+
 @long
-def test_in_a_pair_a_hanging_disk_of_tables_is_found_although_the_wal_flows() -> None:
-    with database_on_a_disk(2, "WalDirectory=/srv/wal") as db:
+def test_an_asynchronous_primary_that_waits_for_its_disk_is_not_killed(db: Database) -> None:
+    primary, standby, _ = make_asynchronous_without_restarts(db)
+    server = postmaster(primary)
+    with frozen(primary):
+        db.says(primary, "the server waits for its disk")
+        assert state_of_group(standby) == "Stalled" and has_address(primary)
+    assert db.whole()[0] is primary and postmaster(primary) == server
+
+
+@long
+@pytest.mark.parametrize("cause", ["driver", "move", "stopped_server"])
+def test_an_asynchronous_primary_that_is_killed_for_a_hang_stays_primary(db: Database,
+                                                                         cause: str) -> None:
+    """The hang ends as soon as the group leaves, when a standby may be trying its promotion."""
+    primary, standby, _ = make_asynchronous_without_restarts(db)
+    timeline = db.record()["timeline"]
+    with contextlib.ExitStack() as hang:
+        if cause == "driver":
+            hang.enter_context(frozen_with_driver(db, primary))
+        elif cause == "move":
+            hang.enter_context(frozen(primary))
+            standby.holdfast("group", "move", "db", "--to", standby.name)
+        else:
+            primary.sh(f"kill -STOP {postmaster(primary)}")
+        wait_for(lambda: not has_address(primary), "the floating IP leaves", PATIENCE_S)
+    db.goes_on()
+    assert_safe(db.whole()[0] is primary and db.record()["timeline"] == timeline,
+                "an asynchronous standby has replaced a primary that only hung")
+
+
+@long
+@pytest.mark.parametrize("aborts", [False, True])
+def test_in_a_pair_a_hanging_disk_of_tables_is_found_although_the_wal_flows(aborts: bool) -> None:
+    """Clients with a statement_timeout end their transactions, although none commits."""
+    done = threading.Event()
+
+    def keep_aborting() -> None:
+        with contextlib.closing(psycopg2.connect(f"host={ADDRESS} {CLIENT}")) as link:
+            while not done.wait(0.05):
+                link.cursor().execute("SELECT pg_logical_emit_message(true, 'test', '')")
+                link.rollback()
+
+    with database_on_a_disk(2, "WalDirectory=/srv/wal") as db, contextlib.ExitStack() as stack:
         primary, _ = promote_first_node(db)
+        stack.callback(done.set)
+        if aborts:
+            db.outside.submit(keep_aborting)
+            wait_for(lambda: db.sql("SELECT 1 FROM pg_stat_activity WHERE query = 'ROLLBACK'"),
+                     "transactions abort")
         with frozen(primary):
             wait_for_successor(db, primary)
         db.whole()
+
+
+@long
+def test_a_short_hang_during_a_long_transaction_is_forgotten() -> None:
+    with database_on_a_disk(2, "WalDirectory=/srv/wal") as db:
+        primary, standby = promote_first_node(db)
+        db.set("HangTimeout=10min")
+        db.sql("CREATE TABLE bulk (t text)")
+        load = db.outside.submit(
+            db.sql, "LOCK numbers; INSERT INTO bulk SELECT repeat('x', 1500) || pg_sleep(0.01) "
+                    "FROM generate_series(1, 100000)")
+        wait_for(lambda: db.sql("SELECT pg_relation_size('bulk') > 0") == [True], "the load runs")
+        with frozen(primary):
+            wait_for(lambda: state_of_group(standby) == "Stalled", "it is shown", PATIENCE_S)
+        wait_for(lambda: state_of_group(standby) == "Online", "the hang is over", PATIENCE_S / 4)
+        assert not load.done()
 
 
 # ---------------------------------------------------------------- a bad link
@@ -178,6 +288,65 @@ def test_a_primary_that_loses_half_of_its_packets_is_replaced() -> None:
         with filtered(primary, half, half):
             wait_for_successor(db, primary)
         db.whole()
+
+
+# ---------------------------------------------------------------- a primary that refuses logins
+
+@long
+def test_a_quiet_primary_without_a_free_wal_sender_survives_a_short_cut() -> None:
+    def take_sender() -> "psycopg2.extensions.connection | None":
+        with contextlib.suppress(psycopg2.Error):
+            return psycopg2.connect(f"host={ADDRESS} user=postgres replication=database")
+        return None
+
+    with database(3) as db:
+        primary, *standbys = db.whole()
+        before = db.record()["timeline"]
+        db.closed.set()
+        senders = db.outside.submit(lambda: list(iter(take_sender, None))).result()
+        peers = ", ".join(node.address for node in standbys)
+        with filtered(primary, f"ip saddr {{ {peers} }} tcp dport 5432",
+                      f"ip daddr {{ {peers} }} tcp sport 5432"):
+            wait_for(lambda: " ".join(db.attributes("copy").values()).count("cut_off=1") == 2,
+                     "both standbys are cut off", PATIENCE_S)
+        time.sleep(30)  # HangTimeout is 20 s.
+        assert senders and db.primary() is primary and db.record()["timeline"] == before
+
+
+# Crashes the server, and lets its recovery replay only one WAL file every three seconds.
+SLOW_RECOVERY = """
+import os, pathlib, signal, time
+def title(pid):
+    try:
+        return pathlib.Path(f"/proc/{pid}/cmdline").read_text()
+    except OSError:
+        return ""
+def find(words):
+    while True:
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            if title(pid).startswith("postgres: ") and words in title(pid):
+                return int(pid)
+os.kill(find("background writer"), signal.SIGKILL)
+startup = find("startup recovering")
+for _ in range(7):
+    os.kill(startup, signal.SIGSTOP)
+    time.sleep(3)
+    before = title(startup)
+    os.kill(startup, signal.SIGCONT)
+    while before and title(startup) == before:
+        time.sleep(0.001)
+"""
+
+
+@long
+def test_a_crash_recovery_that_makes_progress_may_outlast_the_hang_timeout() -> None:
+    with database(3, f"HangTimeout={HANG_S}s") as db:
+        primary = db.whole()[0]
+        server = postmaster(primary)
+        db.local(primary, "CHECKPOINT")
+        db.local(primary, "CREATE TABLE bulk AS SELECT generate_series(1, 3000000)")
+        primary.machine.run("/usr/bin/python3", "-c", SLOW_RECOVERY)
+        assert db.whole()[0] is primary and postmaster(primary) == server
 
 
 # ---------------------------------------------------------------- a busy primary

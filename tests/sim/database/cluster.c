@@ -31,7 +31,7 @@ static const char *const attribute_names[] = {
 
 struct member {
     uint64_t incarnation; /* 0: the node is down. */
-    bool runs, is_promoted;
+    bool runs, has_hung, is_promoted;
     const char *attributes[ATTRIBUTE_COUNT]; /* NULL: missing. */
 };
 
@@ -180,6 +180,7 @@ static struct value copy_value(const struct node *n, const struct member *m, str
         {text_value("hosts"), text_value(n->name)},
         {text_value("wanted"), bool_value(true)},
         {text_value("runs"), bool_value(m->runs)},
+        {text_value("hung"), bool_value(m->has_hung)},
         {text_value("promoted"), bool_value(m->is_promoted)},
         {text_value("attributes"), attributes_value(m->attributes, a)}};
 
@@ -391,9 +392,11 @@ static void elect(void)
 static void attend(struct node *n)
 {
     const struct member *seen = &states[n->applied].members[n->id];
+    bool has_hung = n->has_hung && !n->is_online;
 
-    if (member(n)->runs != n->is_online) {
+    if (member(n)->runs != n->is_online || member(n)->has_hung != has_hung) {
         append()->members[n->id].runs = n->is_online;
+        member(n)->has_hung = has_hung;
         trace(n, "#%u the copy is %s", last, n->is_online ? "online" : "offline");
     }
     if (n->is_stuck && member(n)->attributes[SCORE] != NULL)

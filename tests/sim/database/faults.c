@@ -35,6 +35,7 @@ static void switch_off(struct node *n, uint64_t boots_ms)
 {
     lose_lease(n);
     n->server.disk_hangs_ms = 0;
+    n->has_hung = false;
     process_kill_copy(n);
     n->has_power = false;
     n->dies_ms = n->paused_ms = 0;
@@ -343,6 +344,11 @@ static void hang_doomed_disk(void)
         return;
     trace(n, "the disk hangs");
     n->server.disk_hangs_ms = a_while() + (chance(800) ? HANG_MS : 0);
+    if (chance(300) && process_runs(n)) {
+        trace(n, "the driver hangs, too");
+        n->has_hung = true;
+        process_kill_copy(n);
+    }
 }
 
 /* After a forced recovery, the operator chooses any copy that has data. */

@@ -100,7 +100,7 @@ void oracle_on_record(const struct record *former)
     if (oracle_record_is_outdated())
         return;
     /* Only the loss of an asynchronous primary may lose commits, and a hang is none. */
-    is_asynchronous &= !replaced->is_stuck || !replaced->has_lease;
+    is_asynchronous &= !(replaced->is_stuck || replaced->has_hung) || !replaced->has_lease;
     if (former->lineage != world.record.lineage)
         oracle_on_lineage(cluster_has_consent(primary()));
     was_asynchronous |= world.mode == REPLICATION_ASYNCHRONOUS;

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <ucontext.h>
 
+#include "base/error.h"
 #include "base/memory.h"
 #include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/backups/backup.h"
@@ -162,6 +163,7 @@ int driver_main(int argc, char **argv, const struct driver_ops *ops)
         uint64_t wake_ms = processes[n->id].wake_ms;
 
         n->is_online = true;
+        n->has_hung = false;
         process_sleep(wake_ms - MIN(wake_ms, world.now_ms));
         if (n->promotion == PROMOTION_STARTING && n->applied >= n->promotion_index)
             outcome = promote(n, ops, &d);
@@ -248,7 +250,8 @@ enum driver_outcome driver_set_answer(enum driver_outcome outcome, uint32_t code
 {
     va_list args;
 
-    (void)code;
+    if (outcome == DRIVER_BROKEN)
+        world.current->has_hung = code == ERROR_RESOURCE_CALL_TIMED_OUT;
     va_start(args, format);
     trace_text(format, args);
     va_end(args);

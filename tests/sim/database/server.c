@@ -208,7 +208,7 @@ uint64_t sql_number(const struct session *s, int row, const char *column)
     (void)row;
     COLUMN("startup", server->is_primary ? 0 : (uint64_t)server->pid);
     COLUMN("receiver", server->stream.source != NULL ? (uint64_t)server->stream.receiver_pid : 0);
-    COLUMN("ended", s->result->length);
+    COLUMN("newest", s->result->length - 1);
     COLUMN("segment_bytes", world.has_archive ? SEGMENT_BYTES : 16 << 20);
     COLUMN("used", s->result->wal_files * SEGMENT_BYTES);
     COLUMN("bound", server->session.role.wal.slot_bytes_max);
@@ -235,6 +235,7 @@ bool sql_is_true(const struct session *s, int row, const char *column)
     COLUMN("is_unbounded", false);
     COLUMN("is_lost", r->slot.exists && r->slot.held == 0);
     COLUMN("is_own", true);
+    COLUMN("is_commit", true);
     COLUMN("counts", r->senders[row].counts);
     COLUMN("commits_wait", server->released < r->length);
     COLUMN("writes", lasts(server->disk_hangs_ms));
@@ -466,9 +467,9 @@ bool server_checkpoint(struct instance *in)
     return wait_for_disk(in);
 }
 
-uint64_t server_stuck_ms(struct instance *in)
+struct process_survey server_survey(struct instance *in)
 {
-    return 0;
+    return (struct process_survey){.waits_for_disk = lasts(world.current->server.disk_hangs_ms)};
 }
 
 void server_request_checkpoint(struct instance *in)

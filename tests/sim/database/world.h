@@ -160,6 +160,7 @@ struct node {
     /* The monitor. */
     bool is_online, must_stop;
     bool is_stuck;  /* The copy has been killed, but its server does not exit. */
+    bool has_hung;  /* The copy has failed by a timeout, and has not been online since. */
     unsigned holds; /* A bit for each enum hold_kind. */
     enum promotion promotion;
     unsigned promotion_index; /* The node learns of the promotion with this entry. */

@@ -64,6 +64,7 @@ struct stuck_process {
 struct stuck_list {
     struct stuck_process items[STUCK_MAX];
     size_t count;
+    bool waits_for_disk;
 };
 
 static void read_process_file(struct instance *in, pid_t pid, const char *name, char *ret,
@@ -88,6 +89,7 @@ static uint64_t measure_stuck_ms(struct instance *in, pid_t pid, const struct st
     char state[64] = "";
 
     (void)file_find_line(instance_text(in, "/proc/%d/status", pid), "State:", state, sizeof state);
+    now->waits_for_disk |= strchr(state, 'D') != nullptr;
     if (now->count == STUCK_MAX || strspn(state + strspn(state, " \t"), "DTt") == 0)
         return 0;
     read_process_file(in, pid, "schedstat", p.schedule, sizeof p.schedule);
@@ -153,6 +155,7 @@ struct process_survey lock_waits_survey(struct instance *in, pid_t postmaster, c
     }
     tree_release(&tree);
     before = now;
+    found.waits_for_disk = now.waits_for_disk;
     found.advice = count > 0
                        ? instance_text(in,
                                        "Look for its holder with `ps` among the busy sessions "

@@ -18,7 +18,8 @@ struct process_survey {
     /* The longest time for which a process has been stopped or in one uninterruptible wait, as for
      * a disk. Only the time counts that these calls have seen. */
     uint64_t stuck_ms;
-    const char *advice; /* Like the result of lock_waits_ask(), but less exact; never NULL. */
+    bool waits_for_disk; /* A process is in an uninterruptible wait now. */
+    const char *advice;  /* Like the result of lock_waits_ask(), but less exact; never NULL. */
 };
 struct process_survey lock_waits_survey(struct instance *in, pid_t postmaster, const char *role);
 
