@@ -2,11 +2,13 @@
 
 #include <inttypes.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <sys/random.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/memory.h"
 #include "resources/types/postgresql/backups/archive.h"
 #include "resources/types/postgresql/cluster.h"
 #include "resources/types/postgresql/config/settings.h"
@@ -33,17 +35,23 @@ enum {
 
 /* Returns one row per WAL sender, or one row if there is none. Commits begin to wait only once the
  * checkpointer has read synchronous_standby_names, which it does not while it syncs files. The view
- * pg_stat_replication reads pg_authid, and a lost standby must be dropped while that is locked. */
+ * pg_stat_replication reads pg_authid, and a lost standby must be dropped while that is locked.
+ *
+ * The parameters are the snapshot of the former query, and the ID of the last trial commit. Any
+ * other transaction that had not ended in that snapshot, and has committed, is a client's. */
 static const char status_query[] =
-    "SELECT pg_current_wal_flush_lsn() AS flushed, "
-    "pg_xact_status(a.newest::text::xid8) = 'committed' AS is_commit, "
+    "SELECT pg_current_wal_flush_lsn() AS flushed, pg_current_snapshot() AS snapshot, "
+    "EXISTS (SELECT FROM (SELECT nullif('%s', '')::pg_snapshot AS former) f, LATERAL (SELECT "
+    "pg_snapshot_xip(former) UNION ALL SELECT "
+    "generate_series(pg_snapshot_xmax(former)::text::int8, "
+    "pg_snapshot_xmax(pg_current_snapshot())::text::int8 - 1)::text::xid8) t (id) "
+    "WHERE id <> '%" PRIu64 "' AND pg_xact_status(id) = 'committed') AS has_commit, "
     "current_setting('synchronous_standby_names') AS setting, a.*, r.application_name, "
     "r.pid AS sender, coalesce(r.usesysid = a.own_role, false) AS is_own, "
     "r.state = 'streaming' AS streams, r.flush_lsn, r.sync_priority > 0 AS counts FROM (SELECT "
     "to_regrole('" REPLICATION_USER "')::oid AS own_role, "
-    "pg_snapshot_xmax(pg_current_snapshot())::text::int8 - 1 AS newest, "
     "bool_or(wait_event = 'SyncRep') AS commits_wait, "
-    "bool_or(backend_xid IS NOT NULL AND state NOT LIKE 'idle%' OR "
+    "bool_or(backend_xid IS NOT NULL AND state NOT LIKE 'idle%%' OR "
     "backend_type = 'walwriter' AND wait_event_type <> 'Activity') AS writes, "
     "bool_or(wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay')) AS checkpointer_rests "
     "FROM pg_stat_get_activity(NULL)) a LEFT JOIN (pg_stat_get_wal_senders() JOIN "
@@ -62,12 +70,12 @@ static const char create_user_query[] =
 
 struct facts {
     uint64_t flushed;
-    uint64_t committed; /* The ID of the newest transaction that has ended; 0 if it has aborted. */
     struct standbys setting;
     uint64_t streaming;
     uint64_t positions[COPIES_MAX]; /* Of the standbys that stream. */
     uint64_t received[COPIES_MAX];  /* Also of those that are catching up. */
     bool commits_wait, writes;
+    bool has_commit; /* A client has committed since the former query. */
     bool is_settled; /* All server processes seem to have read synchronous_standby_names. */
 };
 
@@ -86,7 +94,9 @@ static struct {
     struct standbys confirming;
     uint64_t settled_ms, barrier;
     uint64_t flushed, flowed_ms;      /* Flushed WAL position; when it last grew or was idle. */
-    uint64_t committed, committed_ms; /* As in struct facts; when it last grew or was idle. */
+    uint64_t committed_ms;            /* When a client last committed, or none wrote. */
+    char *snapshot;                   /* See status_query; owned, or nullptr. */
+    uint64_t trial;                   /* See status_query. */
     uint64_t stuck_ms;                /* See primary_stuck_ms(). */
     uint64_t supported_ms;            /* When a recorded standby last streamed; 0: none has. */
     uint64_t acknowledged, served_ms; /* Sum of the standbys' positions; when they last kept up. */
@@ -100,6 +110,8 @@ static void reset_grace_periods(void)
     primary.flowed_ms = primary.committed_ms = driver_clock_ms();
     primary.served_ms = clock_boot_ms();
     primary.settled_ms = primary.barrier = primary.stuck_ms = 0;
+    free(primary.snapshot);
+    primary.snapshot = nullptr;
 }
 
 void primary_start_managing(struct instance *in)
@@ -107,7 +119,7 @@ void primary_start_managing(struct instance *in)
     reset_grace_periods();
     primary.changed_ms = primary.had_standby_ms = primary.reached_ms = clock_boot_ms();
     primary.has_checkpoint = false;
-    primary.supported_ms = primary.committed = 0;
+    primary.supported_ms = 0;
     primary.managed_ms = clock_boot_ms();
     in->report = (struct copy_report){.role = ROLE_PRIMARY,
                                       .restart = in->report.restart,
@@ -156,14 +168,18 @@ static void expel_stranger(struct instance *in, const struct session *s, int row
 
 static bool query_primary_status(struct instance *in, struct facts *ret)
 {
-    const struct session *s = server_query(in, status_query);
+    const char *former = primary.snapshot != nullptr ? primary.snapshot : "";
+    const struct session *s =
+        server_query(in, instance_text(in, status_query, former, primary.trial));
 
     if (s == NULL)
         return false;
+    free(primary.snapshot);
+    primary.snapshot = xstrdup(sql_text(s, 0, "snapshot"));
     primary.queried_ms = clock_boot_ms();
     *ret =
         (struct facts){.flushed = wal_position_parse(sql_text(s, 0, "flushed")),
-                       .committed = sql_is_true(s, 0, "is_commit") ? sql_number(s, 0, "newest") : 0,
+                       .has_commit = sql_is_true(s, 0, "has_commit"),
                        .setting = standbys_parse(&in->view, sql_text(s, 0, "setting"), &in->arena),
                        .commits_wait = sql_is_true(s, 0, "commits_wait"),
                        .writes = sql_is_true(s, 0, "writes"),
@@ -409,21 +425,18 @@ static bool watch_commits(struct instance *in, const struct facts *f)
 {
     if (!f->writes || f->flushed != primary.flushed)
         primary.flowed_ms = driver_clock_ms();
-    if (!f->writes || f->committed > primary.committed)
+    if (!f->writes || f->has_commit)
         primary.committed_ms = driver_clock_ms();
     uint64_t idle_ms = counted_ms(primary.committed_ms);
     uint64_t stuck_ms = idle_ms >= TRIAL_MS ? server_survey(in).stuck_ms : 0;
 
     primary.stuck_ms = MIN(stuck_ms, idle_ms);
     primary.flushed = f->flushed;
-    primary.committed = MAX(primary.committed, f->committed);
     if (counted_ms(primary.flowed_ms) < TRIAL_MS)
         return true;
-    uint64_t id = server_try_commit(in);
-
+    primary.trial = server_try_commit(in);
     primary.flowed_ms = driver_clock_ms();
-    primary.committed = MAX(primary.committed, id);
-    return id != 0;
+    return primary.trial != 0;
 }
 
 void primary_watch(struct instance *in)

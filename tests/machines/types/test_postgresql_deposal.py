@@ -352,6 +352,20 @@ def test_a_crash_recovery_that_makes_progress_may_outlast_the_hang_timeout() -> 
 # ---------------------------------------------------------------- a busy primary
 
 @long
+def test_slow_commits_excuse_a_process_that_is_stuck() -> None:
+    """Each transaction is older than the driver's trial commits that it causes."""
+    with database(2, f"HangTimeout={HANG_S}s") as db:
+        primary = db.whole()[0]
+        db.closed.set()
+        stuck = primary.pid("logical replication launcher")
+        primary.sh(f"kill -STOP {stuck}")
+        assert db.sql("DO $$BEGIN FOR i IN 1..6 LOOP INSERT INTO numbers VALUES (0); "
+                      "PERFORM pg_sleep(3); COMMIT; END LOOP; END$$") is not None
+        assert db.primary() is primary
+        primary.sh(f"kill -CONT {stuck}")
+
+
+@long
 def test_a_busy_primary_is_left_alone() -> None:
     """Each round has a checkpoint, and a lock that stops all writers for over HangTimeout."""
     with database(3, "Settings=max_wal_size=64MB", "Settings=checkpoint_timeout=30s") as db:

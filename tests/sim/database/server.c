@@ -192,6 +192,7 @@ const char *sql_text(const struct session *s, int row, const char *column)
     COLUMN("application_name", r->senders[row].name);
     COLUMN("flush_lsn", position_or_null(r->senders[row].flushed));
     COLUMN("history", r->history);
+    COLUMN("snapshot", "");
     COLUMN("digest", "the model's WAL is never rewritten");
     COLUMN("command", ARCHIVE_COMMAND);
     COLUMN("position", position_or_null(r->server.is_primary ? r->length : r->server.replayed));
@@ -208,7 +209,6 @@ uint64_t sql_number(const struct session *s, int row, const char *column)
     (void)row;
     COLUMN("startup", server->is_primary ? 0 : (uint64_t)server->pid);
     COLUMN("receiver", server->stream.source != NULL ? (uint64_t)server->stream.receiver_pid : 0);
-    COLUMN("newest", s->result->length - 1);
     COLUMN("segment_bytes", world.has_archive ? SEGMENT_BYTES : 16 << 20);
     COLUMN("used", s->result->wal_files * SEGMENT_BYTES);
     COLUMN("bound", server->session.role.wal.slot_bytes_max);
@@ -235,7 +235,7 @@ bool sql_is_true(const struct session *s, int row, const char *column)
     COLUMN("is_unbounded", false);
     COLUMN("is_lost", r->slot.exists && r->slot.held == 0);
     COLUMN("is_own", true);
-    COLUMN("is_commit", true);
+    COLUMN("has_commit", true);
     COLUMN("counts", r->senders[row].counts);
     COLUMN("commits_wait", server->released < r->length);
     COLUMN("writes", lasts(server->disk_hangs_ms));
