@@ -160,7 +160,7 @@ def test_a_primary_is_replaced_although_the_state_of_its_node_hangs_too(wal: str
                 wait_for_successor(db, primary)
             print(f"commits have paused for {db.longest_gap(begin):.1f} s")
             assert db.longest_gap(begin) < bound(HANG_S + 10)
-            db.whole()
+            assert db.whole()[0] is not primary
 
 
 @long
