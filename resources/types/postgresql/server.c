@@ -504,7 +504,8 @@ const char *server_session_conninfo(struct instance *in, const char *host, uint3
                          "-c session_preload_libraries= -c local_preload_libraries= "
                          "-c default_transaction_read_only=off -c lock_timeout=0 -c lc_messages=C "
                          "-c default_transaction_isolation=read\\\\ committed'",
-                         conninfo_quote(in, host), port, conninfo_quote(in, role), database);
+                         conninfo_quote(in, host), port, conninfo_quote(in, role),
+                         conninfo_quote(in, database));
 }
 
 /* Get the connection string for the local server; NULL if the server does not listen yet. */

@@ -115,15 +115,20 @@ def test_a_standby_without_the_primarys_ca_is_named_and_refused_until_the_file_a
 
 
 @long
-@pytest.mark.parametrize("files", ["share/postgresql/*/extension/hstore.control",
-                                   "lib/postgresql/*/lib/hstore.so"])
-def test_a_standby_without_an_installed_extension_is_named_refused_and_chosen_last(db, files):
+@pytest.mark.parametrize(("files", "library"), [
+    ("share/postgresql/*/extension/hstore.control", "$libdir/hstore"),
+    ("lib/postgresql/*/lib/hstore.so", "$libdir/hstore"),
+    ("lib/postgresql/*/lib/hstore.so", "hstore")])
+def test_a_standby_without_an_installed_extension_is_named_refused_and_chosen_last(db, files,
+                                                                                   library):
+    """A connection string needs quotes for this database's name."""
     primary, lacking, other = db.whole()
     lacking.sh(f"for f in /usr/{files}; do mv $f $f.away; done")
-    db.sql("CREATE DATABASE shop")
-    as_postgres(primary, f"psql -h $(sed -n 5p {DATA}/postmaster.pid) shop -Xc "
-                         "'CREATE EXTENSION hstore'")
-    assert "install its package" in db.says(lacking, "extension hstore, which the database shop")
+    db.sql('CREATE DATABASE "my shop"')
+    as_postgres(primary, f"psql -h $(sed -n 5p {DATA}/postmaster.pid) 'my shop' -X1 <<'END'\n"
+                         f"CREATE EXTENSION hstore; UPDATE pg_proc SET probin = '{library}' "
+                         "WHERE probin LIKE '%hstore';\nEND")
+    assert "install its package" in db.says(lacking, "extension hstore, which the database my shop")
     refused = primary.machine.try_run("holdfast", "group", "move", "db", "--to", lacking.name,
                                       "--wait")
     assert "differs from the primary in its extensions" in refused.stderr
@@ -136,7 +141,7 @@ def test_a_standby_without_an_installed_extension_is_named_refused_and_chosen_la
     lacking.sh(f"for f in /usr/{files}.away; do mv $f ${{f%.away}}; done")
     db.stops_saying(lacking, "extension")
     db.whole()
-    db.sql("DROP DATABASE shop")
+    db.sql('DROP DATABASE "my shop"')
 
 
 @long

@@ -26,10 +26,10 @@ static const char missing_query[] =
     "SELECT regexp_replace(extname, " TO_ASCII ") AS name FROM pg_extension e WHERE extname NOT IN "
     "(SELECT name FROM pg_available_extensions) OR EXISTS (SELECT FROM (SELECT DISTINCT probin "
     "FROM pg_depend JOIN pg_proc p ON p.oid = objid WHERE classid = 'pg_proc'::regclass AND "
-    "refclassid = 'pg_extension'::regclass AND refobjid = e.oid AND probin ~ '^\\$libdir/') l "
-    "WHERE current_setting('dynamic_library_path') = '$libdir' AND (pg_stat_file(" LIBRARIES
-    " || regexp_replace(substr(probin, 8), '(\\.so)?$', '.so'), true)).size IS NULL) "
-    "ORDER BY 1 LIMIT 1";
+    "refclassid = 'pg_extension'::regclass AND refobjid = e.oid AND "
+    "probin ~ '^(\\$libdir/|[^/]+$)') l WHERE current_setting('dynamic_library_path') = '$libdir' "
+    "AND (pg_stat_file(" LIBRARIES " || '/' || regexp_replace(replace(probin, '$libdir/', ''), "
+    "'(\\.so)?$', '.so'), true)).size IS NULL) ORDER BY 1 LIMIT 1";
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static struct {
