@@ -200,13 +200,19 @@ static void read_server_log(char tail[PROGRAM_TAIL_BYTES])
     account_become_root(false);
 }
 
-bool server_log_shows_failed_recovery(void)
+bool server_log_shows_failed_recovery(struct instance *in)
 {
+    /* The logging collector starts before the server has its port or its access rules, and gets all
+     * later lines. Its file may also have those of earlier starts. */
+    static const char script[] =
+        "cd \"$1\" && read -r _ file <current_logfiles && tac -- \"$file\" | "
+        "grep -aEm 1 'starting PostgreSQL|startup process' | grep -q 'startup process'";
     char tail[PROGRAM_TAIL_BYTES] = "";
 
     read_server_log(tail);
-    /* The logging collector starts just before the recovery, and gets all later lines. */
-    return strstr(tail, "startup process") != NULL || strstr(tail, "redirecting log") != NULL;
+    if (strstr(tail, "redirecting log") == nullptr)
+        return strstr(tail, "startup process") != nullptr;
+    return tool_run(in, ARGV("/bin/sh", "-c", script, "sh", in->data), QUIT_MS).has_succeeded;
 }
 
 const char *server_diagnose_exit(struct instance *in)

@@ -23,7 +23,7 @@ bool server_exit_is_pending(void);
 const char *server_diagnose_exit(struct instance *in);
 /* Return whether the server exited in its recovery, and not before, as for a setting or its port.
  */
-bool server_log_shows_failed_recovery(void);
+bool server_log_shows_failed_recovery(struct instance *in);
 /* Return whether the exited postmaster has waited for all of its child processes. */
 bool server_has_exited_cleanly(struct instance *in);
 

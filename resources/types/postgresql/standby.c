@@ -770,7 +770,7 @@ static const char *reconcile_stopped_copy(struct instance *in)
 /* A repair helps a server only if the data has made it exit. One exit does not show that. */
 static const char *handle_server_exit(struct instance *in)
 {
-    bool blames_data = !standby.has_streamed && server_log_shows_failed_recovery() &&
+    bool blames_data = !standby.has_streamed && server_log_shows_failed_recovery(in) &&
                        server_has_exited_cleanly(in) && !directory_is_full(in);
     const char *cause = instance_text(in, "the standby has exited: %s", server_diagnose_exit(in));
 

@@ -116,6 +116,27 @@ def test_standbys_that_are_paused_delayed_cut_off_or_idle_are_left_alone():
         assert not any("no progress" in db.log(node) for node in db.nodes)
 
 
+def test_with_the_logging_collector_only_a_failed_recovery_causes_a_repair():
+    """The log file still has a failed recovery when the server cannot create its socket."""
+    with database(2, "Settings=logging_collector=on", "Settings=log_filename=one.log",
+                  "Settings=log_directory=/var/tmp", "RestartThreshold=100") as db:
+        _, standby = db.whole()
+        offline(standby)
+        standby.sh(f"echo damaged >{DATA}/pg_logical/replorigin_checkpoint")
+        online(standby)
+        wait_for(lambda: replaced(standby), "it is cloned", PATIENCE_S)
+        db.whole()
+        lock = standby.sh(f"cd {DATA}; echo $(sed -n 5p postmaster.pid)/.s.PGSQL."
+                          "$(sed -n 4p postmaster.pid).lock")
+        offline(standby)
+        standby.sh(f"grep -q 'startup process' /var/tmp/one.log && mkdir {lock}")
+        repairs = db.log(standby).count("its recovery keeps failing")
+        standby.machine.try_run("holdfast", "group", "online", f"servers@{standby.name}")
+        wait_for(lambda: standby.sh("grep -c 'FATAL.*lock file' /var/tmp/one.log || true"),
+                 "the server fails three times", PATIENCE_S, until=lambda count: int(count) >= 3)
+        assert db.log(standby).count("its recovery keeps failing") == repairs
+
+
 def test_a_standby_that_does_not_start_archives_the_only_copy_of_wal_after_its_clone():
     with archiving(2) as db:
         primary, standby = db.whole()

@@ -43,8 +43,9 @@ const char *kept_files_put_back(struct instance *in)
     return directory_set_marker(in, MARKER_REWINDING, false);
 }
 
-bool server_log_shows_failed_recovery(void)
+bool server_log_shows_failed_recovery(struct instance *in)
 {
+    (void)in;
     return false;
 }
 
