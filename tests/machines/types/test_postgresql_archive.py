@@ -18,6 +18,14 @@ def db():
         yield running
 
 
+def two_destinations(before_second=""):
+    """restore_command reads the first destination, and the tests restore from the second."""
+    first = "/shared/backups"
+    return CP._replace(settings=[
+        "archive_mode=on", f"restore_command=cp {first}/%f %p",
+        f"archive_command=cp %p {first}/%f && {before_second}cp %p {ARCHIVE}/%f"])
+
+
 def test_a_switchover_while_the_archive_is_away_leaves_no_hole(db):
     first, second, third = db.whole()
     with archive_away(db):
@@ -98,11 +106,7 @@ def test_a_file_that_is_archived_already_holds_up_no_other(db, can_restore):
 @long
 def test_a_second_destination_that_is_away_during_a_switchover_gets_each_file():
     """The command fails, although restore_command finds the file in the first destination."""
-    first = "/shared/backups"
-    tool = CP._replace(settings=[
-        "archive_mode=on", f"restore_command=cp {first}/%f %p",
-        f"archive_command=cp %p {first}/%f && cp %p {ARCHIVE}/%f"])
-    with archiving(2, tool) as db:
+    with archiving(2, two_destinations()) as db:
         _, target = db.whole()
         with archive_away(db):
             fill_segments(db, 3)
@@ -144,20 +148,45 @@ def test_a_queue_that_the_archive_command_drops_is_archived_again(db):
     assert_restore_has_all(db)
 
 
+def leave_files_that_the_next_primary_lacks(db):
+    """Switches over to a fresh clone while the archive is away. Returns the former primary."""
+    former, fresh, *_ = db.whole()
+    fill_segments(db, 3)
+    offline(fresh)
+    fresh.sh(f"rm -r {DATA}")
+    online(fresh)
+    db.whole()
+    db.switch_over(fresh)
+    db.whole()
+    return former
+
+
 @long
 def test_a_standby_archives_the_files_that_a_freshly_cloned_primary_lacks(db):
-    primary, fresh, _ = db.whole()
     with archive_away(db):
-        fill_segments(db, 3)
-        offline(fresh)
-        fresh.sh(f"rm -r {DATA}")
-        online(fresh)
-        db.whole()
-        db.switch_over(fresh)
-        db.says(fresh, HOLE)
-        db.whole()
-        db.local(primary, "CHECKPOINT")
+        former = leave_files_that_the_next_primary_lacks(db)
+        db.says(db.primary(), HOLE)
+        db.local(former, "CHECKPOINT")
     assert_restore_has_all(db)
+
+
+@long
+def test_files_that_are_archived_already_are_settled_if_only_a_standby_has_them(db):
+    with archive_away(db):
+        former = leave_files_that_the_next_primary_lacks(db)
+        db.says(db.primary(), HOLE)
+        former.sh(f"install -o postgres {DATA}.holdfast/unarchived/*/* {ARCHIVE}")
+    assert_restore_has_all(db)
+    db.stops_saying(former, "archive")
+
+
+@long
+def test_a_second_destination_that_only_the_former_primary_cannot_reach_gets_each_file():
+    """The next primary's command works, which says nothing about the failures of the former one."""
+    with archiving(2, two_destinations("test ! -e /var/tmp/cut-off && ")) as db:
+        db.whole()[0].sh("touch /var/tmp/cut-off")
+        leave_files_that_the_next_primary_lacks(db)
+        assert_restore_has_all(db)
 
 
 @long

@@ -39,7 +39,12 @@ static void start_shell(struct instance *in, struct program *p, const char *cons
     p->end_ms = world.now_ms + delay_ms(100, 3000);
     if (p->archive_command == NULL)
         return;
-    p->input = wal_files_open_path(world.current, argument(p->archive_command, 1));
+    const char *path = argument(p->archive_command, 1);
+    bool is_fetched =
+        p->restore_command != nullptr && strcmp(argument(p->restore_command, 2), path) == 0;
+
+    p->input = is_fetched ? repository_fetch(named_file(p->restore_command, 1))
+                          : wal_files_open_path(world.current, path);
     world.current->driver.tools_lineage = in->view.record.lineage;
 }
 

@@ -23,6 +23,8 @@ static const struct field ledger_fields[] = {
     {"goes_on", offsetof(struct ledger, goes_on)},
     {"discarded_first", offsetof(struct ledger, discarded_first)},
     {"discarded_end", offsetof(struct ledger, discarded_end)},
+    {"returned_timeline", offsetof(struct ledger, returned_timeline)},
+    {"returned_segment", offsetof(struct ledger, returned_segment)},
     {"since", offsetof(struct ledger, since)},
     {"segment_bytes", offsetof(struct ledger, segment_bytes)},
     {"system", offsetof(struct ledger, system)},
@@ -158,6 +160,7 @@ void ledger_begin_lineage(struct ledger *l, uint64_t lineage, struct shared_hist
     while (common > 1 && !ledger_shares(l, parent.lineage, common))
         common--;
     l->shared_count = 0;
+    l->returned_timeline = l->returned_segment = 0;
     for (unsigned i = 0; i <= former.shared_count; i++) {
         const struct shared_history other = i < former.shared_count
                                                 ? former.shared[i]
@@ -200,7 +203,7 @@ bool ledger_settle(struct ledger *l, struct wal_range range)
     settled.has_gap = l->has_gap;
     *l = settled;
     if (l->count == 0)
-        l->discarded_first = l->discarded_end = 0;
+        l->discarded_first = l->discarded_end = l->returned_timeline = l->returned_segment = 0;
     return true;
 }
 

@@ -41,6 +41,9 @@ struct ledger {
     uint64_t goes_on;        /* The primary archives in spite of the gap. */
     /* The archive_command has itself discarded segments between these numbers, to save the disk. */
     uint64_t discarded_first, discarded_end;
+    /* A file whose archive_command fails on a standby, although restore_command returns it
+     * unchanged. The primary may fetch it: see archive_push.h. Timeline 0: there is none. */
+    uint64_t returned_timeline, returned_segment;
     struct wal_range owed[OWED_MAX];
     unsigned count;
     /* The segments of the last few ancestors. A forced promotion may choose a copy that has run on

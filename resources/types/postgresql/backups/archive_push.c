@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "resources/types/postgresql/backups/spool.h"
 #include "resources/types/postgresql/config/settings.h"
+#include "resources/types/postgresql/directory.h"
 #include "resources/types/postgresql/tool.h"
 
 /* Where restore_command puts a file for comparison. Backup tools skip names like this one. */
@@ -24,8 +25,8 @@ enum {
 };
 
 /* The arguments are the data directory, the archive command for the link in STAGE, that for the
- * file itself, the restore command, the file, and its usual path or "". A link may fail, as on a
- * full disk.
+ * file itself, the restore command, the file, its usual path or "", and the command that first
+ * fetches the file into STAGE or "". A link may fail, as on a full disk.
  *
  * A command expects a path that needs no quotes, with an archive_status beside it. pgBackRest with
  * archive-push-queue-max fails without that directory, and drops the file if the server's is long.
@@ -40,6 +41,7 @@ static const char script[] =
     "cd \"$1\" || exit; export PGBACKREST_ARCHIVE_ASYNC=n; rm -rf " STAGE "; command=$2; "
     "{ mkdir " STAGE " " STAGE "/archive_status && ln \"$5\" " STAGE
     "; } 2>/dev/null || command=$3; "
+    "sh -c \"$7\" || { rm -rf " STAGE "; exit 1; }; "
     "lent= mark=pg_wal/archive_status/${6##*/}.done; "
     "[ -n \"$6\" ] && [ ! -e \"$6\" ] && { touch $mark && lent=\"$6 $mark\" && ln \"$5\" $6; } "
     "2>/dev/null; "
@@ -54,6 +56,7 @@ static struct {
     struct wal_range file; /* The file that was begun last; zeroed before each pass over them. */
     enum wal_place place;
     char name[NAME_MAX + 1];
+    bool is_fetched;
     bool has_work;
     bool is_archived; /* `file` is archived, but the cluster's ledger may not say so yet. */
     bool rests;
@@ -108,7 +111,8 @@ static const char *file_name(struct instance *in, const struct ledger *l)
 
 static bool file_is_spoiled(struct instance *in, const struct ledger *l)
 {
-    return spool_file_is_spoiled(in, l, (struct wal_file){push.file, push.place, push.name});
+    return !push.is_fetched &&
+           spool_file_is_spoiled(in, l, (struct wal_file){push.file, push.place, push.name, false});
 }
 
 /* Return whether the server would take `file` for what it is, if it found that in pg_wal. */
@@ -136,22 +140,28 @@ static void begin_command(struct instance *in, const struct ledger *l, const cha
 {
     push.file = file->range;
     push.place = file->place;
+    push.is_fetched = file->is_fetched;
     snprintf(push.name, sizeof push.name, "%s", file->name);
     push.since_ms = clock_boot_ms();
     push.is_trial = push.has_worked;
     push.has_worked = false;
     const char *name = file_name(in, l);
     const char *usual = instance_text(in, "pg_wal/%s", name);
-    const char *path = file->place == WAL_SPOOL ? wal_files_path(in, WAL_SPOOL, file->name) : usual;
+    const char *staged = instance_text(in, STAGE "/%s", name);
+    const char *path = file->place == WAL_SPOOL ? wal_files_path(in, WAL_SPOOL, file->name)
+                       : file->is_fetched       ? staged
+                                                : usual;
+    const char *restore = settings_restore_command(in);
 
     command = without_async_option(in, command);
     if (!file_is_spoiled(in, l)) {
         tool_start(in, &push.tool,
                    ARGV("/bin/sh", "-c", script, "sh", in->data,
-                        command_expand(in, command, name, instance_text(in, STAGE "/%s", name)),
+                        command_expand(in, command, name, staged),
                         command_expand(in, command, name, path),
-                        command_expand(in, settings_restore_command(in), name, FETCHED), path,
-                        file->place == WAL_SPOOL && fits_into_pg_wal(in, l, file) ? usual : ""));
+                        command_expand(in, restore, name, FETCHED), path,
+                        path != usual && fits_into_pg_wal(in, l, file) ? usual : "",
+                        file->is_fetched ? command_expand(in, restore, name, staged) : ""));
     } else if (file->place == WAL_SPOOL) {
         driver_log("%s has been overwritten, so this copy cannot archive it", path);
         wal_files_remove(in, WAL_SPOOL, file->name);
@@ -183,7 +193,7 @@ static bool is_refused_as_duplicate(bool returns_the_same)
     return returns_the_same && push.refusals >= REFUSALS_NEEDED;
 }
 
-static void poll_command(struct instance *in, const struct ledger *l)
+static void poll_command(struct instance *in, struct ledger *l)
 {
     struct tool_result result;
 
@@ -198,6 +208,13 @@ static void poll_command(struct instance *in, const struct ledger *l)
 
     if (same != nullptr)
         result.output = arena_strndup(&in->arena, result.output, (size_t)(same - result.output));
+    if (same != nullptr && in->report.role != ROLE_PRIMARY &&
+        !ledger_owes(l, l->returned_timeline, l->returned_segment)) {
+        l->returned_timeline = push.file.timeline;
+        l->returned_segment = push.file.first;
+    } else if (push.is_fetched && same == nullptr && !result.has_succeeded) {
+        l->returned_timeline = l->returned_segment = 0; /* The standby must try again. */
+    }
     push.has_worked = result.has_succeeded;
     /* The server renames a file before it overwrites it, and does neither to one in the spool. */
     push.is_archived = (result.has_succeeded || is_duplicate) && !file_is_spoiled(in, l);
@@ -205,8 +222,12 @@ static void poll_command(struct instance *in, const struct ledger *l)
         push.doubted = push.file;
         push.refusals = REFUSALS_NEEDED;
     }
-    push.failures = push.is_archived ? 0 : push.failures + 1;
-    if (!push.is_archived && push.failures % FAILURES_IN_A_ROW == 0)
+    /* Each start on a full disk fails, and the next driver would begin at the same duplicates. So
+     * passing those counts as progress until the first rest. */
+    bool is_passed = same != nullptr && push.again_ms == 0 && directory_is_full(in);
+
+    push.failures = push.is_archived ? 0 : push.failures + !is_passed;
+    if (push.failures > 0 && push.failures % FAILURES_IN_A_ROW == 0)
         begin_rest();
     if (is_duplicate)
         driver_log("archive_command refuses only %s, which the archive has", file_name(in, l));
@@ -230,8 +251,10 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
     const struct wal_files files = spool_list_owed(in, l, position);
     const struct wal_file *next = files.items, *end = files.items + files.count;
 
-    if (!ledger_owes(l, push.doubted.timeline, push.doubted.first))
+    if (push.doubted.end != 0 && !ledger_owes(l, push.doubted.timeline, push.doubted.first)) {
         push.doubted = (struct wal_range){0};
+        push.again_ms = 0;
+    }
     bool retries = push.has_worked && push.doubted.end != 0;
 
     while (next < end && (retries ? wal_range_compare(next->range, push.doubted) < 0
@@ -247,7 +270,7 @@ uint64_t archive_push_owed(struct instance *in, struct ledger *l, const char *co
         archive_push_cancel();
     } else if (next == end) {
         push.file = (struct wal_range){0};
-        if (push.failures > 0)
+        if (push.failures > 0 || push.doubted.end != 0)
             begin_rest();
     } else if (!push.rests && command != NULL) {
         begin_command(in, l, command, next);

@@ -5,7 +5,11 @@
  * just that file. Many commands refuse a file that the archive has, as it may after a power cut.
  * But a command with two destinations also fails while restore_command finds the file in the first.
  * So the archive must return the same bytes, and the command must fail repeatedly for this file,
- * each time just after it has archived another one on this node. */
+ * each time just after it has archived another one on this node.
+ *
+ * Only a primary can always give the command another file, and its success says nothing about a
+ * standby's way to the archive. So a standby names such a file in the ledger, and a primary that
+ * lacks it fetches it, and runs the command itself. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_PUSH_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_ARCHIVE_PUSH_H
 

@@ -143,7 +143,13 @@ struct wal_files spool_list_owed(struct instance *in, const struct ledger *l, ui
     others.count = count;
     /* Prefer the path in pg_wal, which is the one that each archive_command has been tried with. */
     struct wal_files all = merge_files(in, others, kept);
+    struct wal_file returned = {
+        .range = {l->returned_timeline, l->returned_segment, l->returned_segment + 1},
+        .name = wal_file_name(l, l->returned_timeline, l->returned_segment, &in->arena),
+        .is_fetched = true};
 
+    if (in->report.role == ROLE_PRIMARY)
+        all = merge_files(in, all, (struct wal_files){&returned, 1});
     count = 0;
     for (const struct wal_file *f = all.items; f < all.items + all.count; f++)
         if (ledger_owes(l, f->range.timeline, f->range.first) &&

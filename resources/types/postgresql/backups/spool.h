@@ -29,6 +29,7 @@ struct wal_file {
     struct wal_range range;
     enum wal_place place;
     const char *name; /* As wal_files.h knows it. */
+    bool is_fetched;  /* The disk lacks the file, so restore_command must fetch it. */
 };
 /* The files are in the instance's arena, in the order of the WAL. */
 struct wal_files {
@@ -45,7 +46,8 @@ const char *spool_keep_lacking(struct instance *in, const struct ledger *l, uint
 uint64_t spool_release(struct instance *in, const struct ledger *l);
 
 /* List the files that `l` owes and this copy could archive, each once. A file of pg_wal must wait
- * for the archiver or end by `position`; any other may be incomplete. */
+ * for the archiver or end by `position`; any other may be incomplete. A primary can also fetch the
+ * ledger's returned file. */
 struct wal_files spool_list_owed(struct instance *in, const struct ledger *l, uint64_t position);
 /* Return whether a file no longer holds the WAL that its name says. */
 bool spool_file_is_spoiled(struct instance *in, const struct ledger *l, struct wal_file file);
