@@ -174,7 +174,7 @@ static void begin_lineage(const struct instance *in, struct ledger *l)
     if (r->shared_timeline != 0 && r->former_lineage != l->lineage)
         ledger_begin_lineage(l, r->former_lineage,
                              (struct shared_history){l->lineage, MIN(l->timeline, parted)});
-    ledger_begin_lineage(l, in->database.lineage,
+    ledger_begin_lineage(l, r->lineage,
                          parted != 0 ? (struct shared_history){r->former_lineage, parted} : guess);
 }
 
@@ -185,9 +185,12 @@ static void follow_promotion(struct instance *in, struct ledger *l)
 {
     const struct record *r = &in->view.record;
     uint64_t parent = r->handover.timeline != 0 ? r->handover.timeline : r->forced_timeline;
+    /* A forced copy gets its lineage only as the primary, which a full disk keeps it from being. */
+    bool is_stuck = r->forced_timeline != 0 && r->former_lineage == in->database.lineage &&
+                    directory_is_full(in);
 
     if (l->system == 0 || l->system != in->database.system || r->primary != in->view.self ||
-        r->lineage != in->database.lineage || rules_record_is_outdated(&in->view) ||
+        (r->lineage != in->database.lineage && !is_stuck) || rules_record_is_outdated(&in->view) ||
         (r->timeline != 0 && r->handover.timeline == 0) || parent == 0 || parent < l->since)
         return;
     if (l->lineage != r->lineage)
@@ -547,12 +550,12 @@ static const char *find_standby_problem(struct instance *in, const struct ledger
 /* -------------------------------------------------------------- reconciling */
 
 /* Like archive_push_owed(). What the last primary has left is owed only once the next one runs, and
- * full disks may prevent that. Then go on with the ledger's timeline, which has ended. */
+ * full disks may prevent that. Then owe the ledger's timeline, which has ended, up to the last file
+ * of this copy. The first of those files may be duplicates, or archived and gone. */
 static uint64_t push_files(struct instance *in, struct ledger *l, const char *command,
                            uint64_t position)
 {
     const struct record *r = &in->view.record;
-    const struct wal_range next = {l->timeline, l->next, l->next + 1};
 
     if (rules_primary_is_running(&in->view) || (r->timeline != 0 && r->timeline <= l->timeline) ||
         l->next == HISTORY_SEGMENT || l->count == OWED_MAX || !ledger_is_kept_up(l) ||
@@ -560,13 +563,15 @@ static uint64_t push_files(struct instance *in, struct ledger *l, const char *co
         return archive_push_owed(in, l, command, position);
     struct ledger more = *l;
 
-    ledger_owe(&more, next);
-    uint64_t count = archive_push_owed(in, &more, command, position);
+    ledger_owe(&more, (struct wal_range){l->timeline, l->next, UINT64_MAX});
+    const struct wal_files files = spool_list_owed(in, &more, position);
+    const struct wal_file *last = files.count > 0 ? &files.items[files.count - 1] : nullptr;
 
-    more.next += !ledger_owes(&more, next.timeline, next.first);
-    if (ledger_settle(&more, next))
-        *l = more;
-    return count;
+    if (last != nullptr && last->range.timeline == l->timeline && last->range.end > l->next) {
+        ledger_owe(l, (struct wal_range){l->timeline, l->next, last->range.end});
+        l->next = last->range.end;
+    }
+    return archive_push_owed(in, l, command, position);
 }
 
 /* Archive owed files for the primary, if it cannot. A command that has begun is seen through either

@@ -82,8 +82,11 @@ static bool may_remove(struct instance *in, const struct ledger *l, const char *
     if (in->database.lineage != in->view.record.lineage && ledger_has_passed(l, file) &&
         ledger_shares(l, in->database.lineage, file.timeline))
         return true;
+    /* The waiting files of an abandoned history would never be archived. */
     return !ledger_lacks(l, file) &&
-           wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", name)) == 0;
+           ((in->database.lineage != l->lineage && l->lineage == in->view.record.lineage &&
+             rules_primary_is_running(&in->view)) ||
+            wal_files_written_at(in, WAL_STATUS, instance_text(in, "%s.ready", name)) == 0);
 }
 
 void archive_room_free(struct instance *in, const struct ledger *l)
