@@ -70,7 +70,13 @@ def frozen(node: Host, path: str = HOME) -> Iterator[None]:
 @contextlib.contextmanager
 def frozen_with_driver(db: Database, node: Host) -> Iterator[None]:
     driver = min(map(int, node.pids("drivers/postgresql serve")))
-    node.sh(f"kill -STOP {driver}")
+
+    def stops_between_rounds() -> bool:
+        """Only then does the driver poll two descriptors: the monitor's, and the server's."""
+        node.sh(f"kill -CONT {driver}; sleep 0.05; kill -STOP {driver}; sleep 0.05")
+        return node.sh(f"cat /proc/{driver}/syscall").split()[2:3] == ["0x2"]
+
+    wait_for(stops_between_rounds, "the driver is stopped")
     db.set(f"Settings=work_mem={int(time.monotonic()) % 4096 + 4096}kB")
     time.sleep(2)  # The driver's next round is due to write that setting.
     with frozen(node):
