@@ -310,8 +310,8 @@ struct command {
             const char *xml; /* GUEST_DEFINE, GUEST_HAND_IN, like `facts`. */
             struct guest_facts facts;
             bool force, gives_up; /* GUEST_CLAIM. */
-            /* GUEST_CLAIM, from level 8 on: claim nothing, but record the guest's directory. */
-            bool has_directory;
+            /* GUEST_CLAIM, from level 8 on: unless 0, only record this enum guest_files. */
+            uint32_t files;
         } guest;
         struct { /* TICK. */
             /* The stamp is from a real clock, so the time since the last command may be an outage

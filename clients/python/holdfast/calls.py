@@ -919,13 +919,13 @@ class GuestCalls(Family[Read, Changed]):
         *,
         force: bool | None = None,
         give_up: bool | None = None,
-        has_directory: bool | None = None,
+        files: int | None = None,
     ) -> Changed:
         return self._change("guest.claim", {
             "resource": resource,
             "force": force,
             "give_up": give_up,
-            "has_directory": has_directory,
+            "files": files,
         })
 
     def hand_in(self, resource: int, base: int, xml: str) -> Changed:

@@ -19,6 +19,7 @@
 #include "groupmgr/state/resources/double_run.h"
 #include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/locks.h"
+#include "groupmgr/state/resources/state_path_list.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/settings/property.h"
 #include "groupmgr/state/snapshot/state_paths.h"
@@ -273,9 +274,12 @@ uint32_t apply_guest_claim(struct cluster *c, const struct command *cmd, struct 
     const struct node_record *owner = group_record(r->resource.group)->owner;
     const struct node_record *former = find_node(c, r->held->defined_on);
 
-    if (cmd->guest.has_directory) {
-        if (r->files == GUEST_FILES_UNKNOWN)
-            r->files = GUEST_FILES_DIRECTORY;
+    if (cmd->guest.files != GUEST_FILES_UNKNOWN) {
+        if (resource_runs(r) || cmd->guest.files <= r->files ||
+            cmd->guest.files > GUEST_FILES_SAVED)
+            return 0;
+        r->files = cmd->guest.files;
+        state_paths_add(r); /* StatePath may be changed before the first start. */
         digest_touch(c, &r->tracked);
         return 0;
     }

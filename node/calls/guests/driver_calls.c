@@ -53,8 +53,8 @@ static void submit_claim(struct guest_call *call, const struct resource *)
     cmd->guest.node = call->api->config.self;
     cmd->guest.force = value_is_true(call->params, "force");
     cmd->guest.gives_up = value_is_true(call->params, "give_up");
-    cmd->guest.has_directory = value_is_true(call->params, "has_directory") &&
-                               cluster_level(api_cluster(call->api)) >= GUEST_FILES_LEVEL;
+    if (cluster_level(api_cluster(call->api)) >= GUEST_FILES_LEVEL)
+        value_get_u32(call->params, "files", &cmd->guest.files);
     cmd->guest.base = cmd->guest.gives_up ? cluster_index(api_cluster(call->api)) : 0;
     guest_call_submit(call);
 }

@@ -73,6 +73,16 @@ enum driver_outcome launch_refuse_unseen_directory(const struct resumption *r)
                              r->unseen);
 }
 
+/* STORED(0.5.0): the record did not name the node. */
+bool launch_follows_run_elsewhere(const struct launch *l)
+{
+    const struct driver *d = l->guest->driver;
+    const char *node = xml_get(l->devices.record, "node");
+
+    return d->last_run != 0 && (l->kept.path == nullptr || l->kept.has_gap ||
+                                (node[0] != '\0' && strcmp(node, d->node) != 0));
+}
+
 static const char *mac_of(const struct xml *interface)
 {
     return xml_get(xml_find(interface, "mac"), "address");
@@ -359,7 +369,7 @@ static enum driver_outcome refuse_changed_guest(const struct guest *g, const cha
 {
     return driver_set_answer(
         DRIVER_NOWHERE, ERROR_INVALID_STATE,
-        "the guest was saved with the %s %s, which %s or an edit has replaced since; the "
+        "the guest was saved with the %s %s, which %s or an edit has replaced or removed; the "
         "state is kept: undo that change, or boot without the state: holdfast resource online "
         "--set vm=discard-state %s",
         what, value, cause, shell_operand(g->driver->resource).text);
@@ -380,7 +390,7 @@ enum driver_outcome launch_guest_paused(const struct launch *l, const char *save
 
         if (domain != nullptr && strcmp(xml_text(xml_find(domain, "name")), g->name) != 0)
             return refuse_changed_guest(g, "name", xml_text(xml_find(domain, "name")), "a rename");
-        if (replaced != NULL) /* The guest would overwrite the image below the snapshot. */
+        if (replaced != NULL) /* The guest would write below a snapshot, or to another's disk. */
             return refuse_changed_guest(g, "disk", replaced, "a snapshot");
         return domain != NULL
                    ? create_guest(l, domain, saved)
@@ -414,6 +424,7 @@ void launch_record_devices(const struct launch *l, enum guest_event event)
     devices_update_record(&l->devices, live, event);
     devices_record_backing_files(&l->devices, definition_read_detailed(g->domain, a));
     xml_set_attribute(l->devices.record, "resource", resource_id(g->driver));
+    xml_set_attribute(l->devices.record, "node", g->driver->node);
     xml_set_attribute(l->devices.record, "uuid", xml_text(xml_find(live, "uuid")));
     file_write(arena_printf(a, "%s/" KEPT_RECORD, l->kept.path), xml_print(l->devices.record));
 }

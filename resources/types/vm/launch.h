@@ -20,6 +20,8 @@ struct launch launch_read_definition(const struct resumption *r);
 bool launch_lacks_directory(const struct launch *l, const struct resumption *r);
 /* Refuse a start for that reason. */
 enum driver_outcome launch_refuse_unseen_directory(const struct resumption *r);
+/* Return whether the cluster has last run the guest on another node. */
+bool launch_follows_run_elsewhere(const struct launch *l);
 /* Get the XML for a boot: the definition, with the recorded devices, UUID and MAC addresses. NULL
  * if there is no definition. `ret_changes` is as for devices_apply_to_definition(). */
 struct xml *launch_compose_definition(const struct launch *l, const char **ret_changes);

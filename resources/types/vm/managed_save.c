@@ -5,17 +5,49 @@
 #include <sys/sendfile.h>
 #include <unistd.h>
 
+#include "base/error.h"
+#include "base/format/shell_quote.h"
 #include "resources/types/vm/disk_stamps.h"
 #include "resources/types/vm/file.h"
+#include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/stop.h"
 
 constexpr size_t COPY_STEP_BYTES = 64 << 20;
+
+bool managed_save_exists(const struct guest *g)
+{
+    return g->domain != nullptr && virDomainHasManagedSaveImage(g->domain, 0) == 1;
+}
+
+/* The order of the two questions spares the image of a save that ends between them. */
+void managed_save_remove_if_outdated(const struct guest *g)
+{
+    if (managed_save_exists(g) && virDomainIsActive(g->domain) == 1 &&
+        virDomainManagedSaveRemove(g->domain, 0) == 0)
+        driver_log("removed libvirt's managed save image: the guest has run since it was saved");
+}
+
+enum driver_outcome managed_save_refuse_start(const struct guest *g)
+{
+    struct driver *d = g->driver;
+
+    if (d->last_run != 0) /* Otherwise the guest has no directory yet. */
+        driver_report_guest_files(GUEST_FILES_SAVED);
+    return driver_set_answer(
+        DRIVER_NOWHERE, ERROR_INVALID_STATE,
+        "libvirt on %s has a managed save image of the guest: boot without it with --set "
+        "vm=discard-state; or, if the disks are unchanged, first resume it there with flock %s "
+        "virsh start %s",
+        d->node,
+        shell_path(qemu_runtime_file_path(g->uri, g->name, GATE_PERMIT_SUFFIX, &d->call)).text,
+        shell_operand(g->name).text);
+}
 
 /* Get the image's path as libvirtd sees it; null if there is none, or no StatePath for it. */
 static const char *find_image(struct guest *g, const struct state *s)
 {
     if (s->dir[0] != '/' || !guest_look_up(g, (char[CONNECTION_ERROR_BYTES]){}) ||
-        g->domain == nullptr || virDomainHasManagedSaveImage(g->domain, 0) != 1)
+        !managed_save_exists(g))
         return nullptr;
     return arena_printf(s->arena, "/var/lib/libvirt/qemu/save/%s.save", g->name);
 }

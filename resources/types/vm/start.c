@@ -19,6 +19,7 @@
 #include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/held/handover.h"
 #include "resources/types/vm/launch.h"
+#include "resources/types/vm/managed_save.h"
 #include "resources/types/vm/migration/route.h"
 #include "resources/types/vm/record/metadata.h"
 #include "resources/types/vm/record/recorder.h"
@@ -279,16 +280,13 @@ static enum driver_outcome create_paused_guest(struct start *s)
 
     if (outcome != DRIVER_DONE)
         return outcome;
-    bool has_image = g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1;
+    bool has_image = managed_save_exists(g);
 
-    /* Unless the cluster has run the guest since, that image has the guest's newest memory. */
-    if (has_image && g->driver->last_run == 0 && saved == nullptr &&
+    if (has_image && !launch_follows_run_elsewhere(&s->launch) &&
         !is_told_to_discard_state(g->driver))
-        return driver_set_answer(DRIVER_NOWHERE, ERROR_INVALID_STATE,
-                                 "libvirt has a managed save image of the guest: resume it with "
-                                 "virsh start first, or boot it with --set vm=discard-state");
+        return managed_save_refuse_start(g);
     if (has_image)
-        s->from.loss = "libvirt's managed save image may have been older than the guest's disks";
+        s->from.loss = "libvirt had saved it on this node, but it has run on another one since";
     remove_leftover_of_failed_revert(g);
     if (!guest_add_undo_record(g, saved != NULL ? UNDO_OWN_RESTORE : UNDO_OWN_START))
         return driver_fail_to_hold(errno);
@@ -328,9 +326,7 @@ static void disable_libvirt_autostart(const struct guest *g)
         driver_log(virDomainSetAutostart(g->domain, 0) == 0
                        ? "libvirt's autostart of the guest is off now; turn it off on all nodes"
                        : "libvirt starts the guest at each boot: run virsh autostart --disable");
-    if (virDomainHasManagedSaveImage(g->domain, 0) == 1 &&
-        virDomainManagedSaveRemove(g->domain, 0) == 0)
-        driver_log("removed libvirt's managed save image: it may be older than the guest's disks");
+    managed_save_remove_if_outdated(g);
 }
 
 /* Describe why the started guest has lost the memory that it was to resume; NULL: no loss. */
@@ -421,8 +417,6 @@ static bool lacks_recorded_files(const struct start *s)
 {
     const struct guest *g = s->guest;
 
-    if (g->files == GUEST_FILES_SAVED && !s->is_repeated)
-        return s->from.source == nullptr;
     return g->files != GUEST_FILES_UNKNOWN && g->driver->last_run != 0 && !s->from.is_known &&
            s->from.source == nullptr && (s->launch.kept.path == nullptr || s->launch.kept.has_gap);
 }
@@ -448,6 +442,9 @@ static enum driver_outcome find_files(struct start *s)
     if (s->from.loss == nullptr && lacks_recorded_files(s))
         s->from.loss = "StatePath has no files from the guest's last run; check that it is "
                        "mounted, and that all nodes share it";
+    if (s->from.loss == nullptr && g->files == GUEST_FILES_SAVED && !s->is_repeated &&
+        s->from.source == nullptr)
+        s->from.loss = "the guest was saved, but StatePath does not have that state";
     return DRIVER_DONE;
 }
 
@@ -543,6 +540,7 @@ bool guest_adopt_new_process(struct guest *g)
         if (take_over_boot_state_dir(&launch) == DRIVER_DONE)
             launch_record_devices(&launch, GUEST_REPLACED);
     }
+    managed_save_remove_if_outdated(g);
     return true;
 }
 

@@ -76,6 +76,15 @@ def test_a_node_that_does_not_see_the_directory_does_not_start_the_guest(nodes, 
 
 
 @long
+def test_the_directory_follows_a_state_path_that_is_changed_before_the_first_start(nodes, vm):
+    wait_for(lambda: list(vm.n1.path(vm.state_path).glob("*/*/nvram")), "they are stored", 60)
+    vm.n1.sh(f"mkdir {vm.state_path}.new")
+    vm.set(f"StatePath={vm.state_path}.new")
+    vm.must("online", "--node", "n2")
+    assert variables(vm, nodes[1]) == "first"
+
+
+@long
 def test_a_running_guest_does_not_move_to_a_node_that_does_not_see_its_directory(nodes, vm):
     vm.must("online")
     pids = vm.pids(vm.n1)

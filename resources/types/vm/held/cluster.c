@@ -66,8 +66,8 @@ struct held_answer held_claim(uint64_t resource, enum held_claim how, struct are
 
     sink_kv_bool(s, "force", how == HELD_FORCE_CLAIM);
     sink_kv_bool(s, "give_up", how == HELD_GIVE_UP);
-    if (how == HELD_HAS_DIRECTORY) /* The previous release's daemon refuses this parameter. */
-        sink_kv_bool(s, "has_directory", true);
+    if (how >= HELD_HAS_DIRECTORY) /* The previous release's daemon refuses this parameter. */
+        sink_kv_uint(s, "files", how == HELD_IS_SAVED ? GUEST_FILES_SAVED : GUEST_FILES_DIRECTORY);
     return call("guest.claim", &params, a);
 }
 

@@ -32,6 +32,7 @@ enum held_claim {
     HELD_FORCE_CLAIM, /* The former node loses the edits that it still has. */
     HELD_GIVE_UP,
     HELD_HAS_DIRECTORY, /* Only have the cluster record that the guest's directory exists. */
+    HELD_IS_SAVED,      /* Likewise, that the guest is saved. */
 };
 /* Make this node `defined_on`, or no node. */
 struct held_answer held_claim(uint64_t resource, enum held_claim how, struct arena *a);

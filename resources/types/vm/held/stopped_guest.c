@@ -93,16 +93,20 @@ static bool store_firmware(struct sync *s, const struct launch *l)
 }
 
 /* The record keeps a node that does not see the directory from creating another one. If the guest's
- * group mounts StatePath, that mount may hide this directory, and only a start records it. */
-static bool have_cluster_record_directory(struct sync *s, const struct launch *l)
+ * group mounts StatePath, that mount may hide this directory, and only a start records it. A save
+ * is unrecorded if its node lost power before the report, or if libvirt has the image. */
+static bool have_cluster_record_files(struct sync *s, const struct resumption *from)
 {
-    struct driver *d = l->guest->driver;
+    struct driver *d = from->guest->driver;
     const char *path = driver_text(d, "StatePath");
+    bool is_saved = from->files.newest[STATE_SAVED].path != nullptr ||
+                    virDomainHasManagedSaveImage(s->domain, 0) == 1;
 
-    if (s->held.files != GUEST_FILES_UNKNOWN || l->guest->directory == nullptr || path[0] != '/' ||
-        driver_provider_may_create(d, path))
+    if (s->held.files >= (is_saved ? GUEST_FILES_SAVED : GUEST_FILES_DIRECTORY) ||
+        from->guest->directory == nullptr || path[0] != '/' || driver_provider_may_create(d, path))
         return true;
-    const struct held_answer answer = held_claim(s->resource, HELD_HAS_DIRECTORY, s->arena);
+    const struct held_answer answer =
+        held_claim(s->resource, is_saved ? HELD_IS_SAVED : HELD_HAS_DIRECTORY, s->arena);
 
     return answer.code == 0 || fail(s, answer.code, answer.message);
 }
@@ -117,7 +121,7 @@ static bool update_lists(struct sync *s, const struct launch *l, bool is_leaving
                                            .has_lists = s->has_lists};
     struct metadata_status status;
 
-    if (!have_cluster_record_directory(s, l) || (!s->has_lists && !store_firmware(s, l)))
+    if (!s->has_lists && !store_firmware(s, l))
         return false;
     if (!metadata_update_while_off(&source, is_leaving, &status))
         return fail(s, ERROR_RESOURCE_FAILED,
@@ -174,7 +178,8 @@ static bool check_saved_state_fits(struct guest *g, struct sync *s, const struct
                s, ERROR_INVALID_STATE,
                arena_printf(s->arena,
                             "the guest was saved with the disk %s, which a snapshot or an edit has "
-                            "replaced; undo that, or bring it online with --set vm=discard-state",
+                            "replaced or removed; undo that, or bring it online with --set "
+                            "vm=discard-state",
                             disk));
 }
 
@@ -187,8 +192,8 @@ bool stopped_guest_update_records(struct guest *g, struct sync *s)
         return true;
     if (!open_records(g, s, &from, &l))
         return check_nothing_is_unstored(g, s);
-    return hand_in_device_changes(s, &l) && update_lists(s, &l, false) &&
-           check_saved_state_fits(g, s, &l);
+    return hand_in_device_changes(s, &l) && have_cluster_record_files(s, &from) &&
+           update_lists(s, &l, false) && check_saved_state_fits(g, s, &l);
 }
 
 bool stopped_guest_store_before_leaving(struct guest *g, struct sync *s)
@@ -196,8 +201,16 @@ bool stopped_guest_store_before_leaving(struct guest *g, struct sync *s)
     struct resumption from;
     struct launch l;
 
-    return strcmp(s->held.defined_on, s->node) != 0 || !is_stopped_here(s) ||
-           !open_records(g, s, &from, &l) || update_lists(s, &l, true);
+    if (strcmp(s->held.defined_on, s->node) != 0 || !is_stopped_here(s))
+        return true;
+    if (open_records(g, s, &from, &l) &&
+        (!have_cluster_record_files(s, &from) || !update_lists(s, &l, true)))
+        return false;
+    /* The image would be deleted with libvirt's copy of the definition. */
+    return virDomainHasManagedSaveImage(s->domain, 0) != 1 ||
+           fail(s, ERROR_INVALID_STATE,
+                "libvirt on the guest's former owner has a managed save image; move the group "
+                "back, or run virsh managedsave-remove there");
 }
 
 bool stopped_guest_check_lists_are_recorded(struct guest *g, struct sync *s, bool had_claim)

@@ -11,6 +11,7 @@
 #include "resources/types/vm/definition.h"
 #include "resources/types/vm/held/stopped_guest.h"
 #include "resources/types/vm/launch.h"
+#include "resources/types/vm/managed_save.h"
 
 enum { CONNECT_MS = 10000, CONNECT_STEP_MS = 100, BUSY_MS = 5000, BUSY_STEP_MS = 20 };
 
@@ -160,7 +161,7 @@ static const char *run_export_task(struct guest *g)
     }
     if (!guest_look_up(g, error))
         return arena_printf(&g->driver->call, "%s", error);
-    if (g->domain != NULL && virDomainHasManagedSaveImage(g->domain, 0) == 1)
+    if (managed_save_exists(g))
         return "libvirt has saved the guest's memory, which the cluster could not resume: start "
                "the guest first, or run virsh managedsave-remove";
     resumption_read(g, nullptr, &from);

@@ -514,7 +514,7 @@ const char *devices_find_disk_replaced_while_off(const struct devices *d, const 
         const struct xml *entry = find_device_entry(d->record, disk);
         const struct xml *defined = entry != NULL ? find_device(d->definition, entry) : NULL;
 
-        if (defined != NULL && xml_find(disk, "readonly") == NULL && !same_source(disk, defined) &&
+        if (entry != NULL && xml_find(disk, "readonly") == NULL && !same_source(disk, defined) &&
             !xml_is(entry, "defined", device_source(defined)) &&
             !disk_is_rolled_back(d, first_child(entry, "now"), defined))
             return device_source(disk);

@@ -68,7 +68,8 @@ const char *devices_find_lost_overlay(const struct devices *d);
  * another source because the definition was edited since the boot; NULL: none. */
 const char *devices_find_replaced_disk(const struct devices *d);
 /* Get the source of a writable disk of `saved`, the XML of a saved state, if a held definition has
- * given that disk another source since the guest last ran; NULL: none. */
+ * given that disk another source since the guest last ran, or has dropped it, so that another guest
+ * may have it now; NULL: none. */
 const char *devices_find_disk_replaced_while_off(const struct devices *d, const struct xml *saved);
 /* Get the image that the definition names for the running `disk`, if the record overrides that;
  * else "". */
