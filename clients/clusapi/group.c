@@ -350,8 +350,14 @@ static void deletion_plan(struct destruction *d, const struct value *resource, s
                              .session = d->group->session,
                              .name = arena_printf(a, "%s", value_text(resource, "name")),
                              .id = value_number(resource, "id")};
+    /* Windows has no flag for this, and the destruction's own offline saves a running guest. */
+    struct value *discards = arena_alloc(a, sizeof *discards);
+
+    *discards = tree_map_of(a, "discard_state", tree_bool(true));
     d->steps[--d->last_planned] =
-        (struct call){.method = "resource.delete", .name = object_reference(&o, a)};
+        (struct call){.method = "resource.delete",
+                      .name = object_reference(&o, a),
+                      .fields = value_is_true(resource, "saved") ? discards : nullptr};
 }
 
 static uint32_t destruction_plan(const struct object *group, struct arena *a,

@@ -9,6 +9,7 @@ const ELSEWHERE_TRIES = 8;
 const NOT_READY = 21;
 const REVISION_MISMATCH = 1306;
 const DAEMON_GONE = 1722;
+const INVALID_STATE = 5023;
 
 export class Problem extends Error {
     /**
@@ -31,6 +32,7 @@ export class Problem extends Error {
         this.daemonGone = details.code === DAEMON_GONE;
         this.elsewhere = details.code === SESSION_ELSEWHERE;
         this.isOutdated = details.code === REVISION_MISMATCH;
+        this.isInvalidState = details.code === INVALID_STATE;
         this.notReady = details.code === NOT_READY;
         /** When the history begins, if an earlier moment was asked for; else 0. */
         this.keptFromMs =

@@ -1,5 +1,5 @@
 // The dialog that shows the plan of a definition, and applies exactly that plan.
-import { exchange, problemOf } from './api.js';
+import { exchange, path, problemOf, request } from './api.js';
 import { openDialog } from './dialog.js';
 import { diffView } from './diff.js';
 import { diskGuardsView } from './disk_guard.js';
@@ -15,9 +15,10 @@ import { hasRole, isLive, redraw } from './state.js';
  * @property {object|string} definition A tree, or TOML.
  * @property {string} [tag] The ETag of the export from which the definition was made.
  * @property {boolean} [deletes]
+ * @property {boolean} [discards] It may delete a virtual machine that is saved.
  * @property {boolean} [checksNext] A start check follows the change.
  * @property {(plan: answers.Made) => void} [check] Throws a Problem if the plan is not as meant.
- * @typedef {Change & {tag: string, plan: answers.Made}} Planned
+ * @typedef {Change & {tag: string, plan: answers.Made, guests: string[]}} Planned
  */
 
 /** holdfast-web waits a minute for the stops of a plan. */
@@ -33,18 +34,48 @@ export const offlineNote = () => !mayDefine() && note('warning', isLive() ?
     'Your role does not allow this any more.' : 'Changes are disabled while the page is not live.');
 
 /** @type {(change: Change, dryRun: boolean) => Promise<answers.Made>} */
-async function put({ definition, deletes, tag }, dryRun) {
-    const { text } = await exchange('PUT', `/definition?delete=${!!deletes}&dry_run=${dryRun}`,
+async function put({ definition, deletes, discards, tag }, dryRun) {
+    const options = `delete=${!!deletes}&dry_run=${dryRun}${discards ? '&discard_state=true' : ''}`;
+    const { text } = await exchange('PUT', `/definition?${options}`,
         definition, tag ? { 'If-Match': tag } : {}, APPLY_MS);
     return JSON.parse(text);
 }
 
-/** @type {(change: Change) => Promise<Planned>} */
+/**
+ * Get the virtual machines that the plan deletes, and that are saved or may be saved by their stop.
+ * @type {(plan: answers.Made) => Promise<string[]>}
+ */
+async function guestsWithMemory({ differences = [] }) {
+    const deleted = differences.filter(d => d.action === 'delete' && d.object === 'resource');
+    const guests = [];
+
+    for (const name of new Set(deleted.map(d => d.group ?? ''))) {
+        /** @type {Group} */
+        const { resources = [] } = await request('GET', path`/groups/${name}`);
+
+        guests.push(...resources.filter(r => r.type === 'Virtual Machine' &&
+            (r.saved || (r.saved === false && r.state !== 'Offline'))).map(r => r.name));
+    }
+    return guests.filter(name => deleted.some(d => d.name === name));
+}
+
+/**
+ * The change discards the memory of virtual machines only if its dialog names them.
+ * @type {(change: Change) => Promise<Planned>}
+ */
 export async function askPlan(change) {
-    const plan = await put(change, true);
+    const plan = await put(change, true).catch(error => {
+        if (!change.deletes || !problemOf(error).isInvalidState)
+            throw error;
+        return put({ ...change, discards: true }, true);
+    });
 
     change.check?.(plan);
-    return { ...change, plan, tag: change.tag || `"${plan.index}"` };
+    const guests = await guestsWithMemory(plan);
+
+    return {
+        ...change, plan, guests, discards: guests.length > 0, tag: change.tag || `"${plan.index}"`,
+    };
 }
 
 /** @type {(value: unknown) => View} */
@@ -155,15 +186,18 @@ export function showPlan(says, load, applied, leave = 'Leave it as it is') {
         const harms = [...differences, ...resources].some(
             ({ action }) => action === 'delete' || action === 'stop');
         const props = { key: 'confirm', disabled: !mayDefine() };
+        const label = planned.discards ? `${says} and discard the memory` : says;
 
-        return changed && button(says, () => apply(planned), harms ? 'danger' : 'main', props);
+        return changed && button(label, () => apply(planned), harms ? 'danger' : 'main', props);
     }
 
     const dialog = openDialog({
         title: () => `${says}?`,
         load,
         once: true,
-        body: ({ plan, checksNext }) => [
+        body: ({ plan, guests, checksNext }) => [
+            guests.map(name => note('warning', `The memory of ${name} is lost, as in a power ` +
+                'cut. To avoid that, shut the running guest down before you delete it.')),
             planView(plan),
             checksNext && plan.changed &&
             h('p.quiet', {}, 'Next, each node checks whether it could start the resource.'),

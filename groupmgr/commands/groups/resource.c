@@ -118,10 +118,11 @@ uint32_t resource_delete_check(const struct resource_record *r, const struct com
     if (resource_is_locked(&r->resource) && !cmd->ignore_locked)
         return refuse_if_locked(&r->resource, reply);
     if (resource_is_saved(&r->resource) && !cmd->discard_state)
-        return refuse(reply, ERROR_INVALID_STATE,
-                      "%.100s has a saved state, which would be lost: bring it online first, or "
-                      "delete it with --discard-state",
-                      r->resource.name);
+        return refuse(
+            reply, ERROR_INVALID_STATE,
+            "%.100s has a saved state, which would be lost: resume it first, or delete it "
+            "with --discard-state (in programs: discard_state, or DestroyClusterGroup)",
+            r->resource.name);
     return 0;
 }
 

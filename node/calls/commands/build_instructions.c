@@ -11,6 +11,7 @@
 #include "base/proplist.h"
 #include "groupmgr/state/placement/group_dependencies.h"
 #include "groupmgr/state/resources/alternatives.h"
+#include "groupmgr/state/resources/held_guest.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/snapshot/state_paths.h"
@@ -136,17 +137,16 @@ static bool instructions_come_too_late(const struct resource *r, const struct in
     return group_is_set(g) || is_stopped_otherwise(r, given);
 }
 
-/* Return whether the instruction `one` would stop the saved guest `r` without its memory. */
-static bool contradicts_saved_state(const struct resource *r, const struct proplist_property *one)
+static bool asks_to_keep_memory(const struct proplist_property *one)
 {
     uint32_t action;
 
-    return resource_is_saved(r) && proplist_value_dword(&one->value, &action) == 0 &&
-           action != ACTION_SAVE && action != ACTION_MIGRATE;
+    return proplist_value_dword(&one->value, &action) == 0 &&
+           (action == ACTION_SAVE || action == ACTION_MIGRATE);
 }
 
-/* Refuse an instruction that a saved guest cannot follow, and warn of the other ones for resources
- * that are stopped already. The caller would otherwise count on their effect. */
+/* Refuse an instruction that a stopped guest cannot follow, and warn of the other ones for
+ * resources that are stopped already. The caller would otherwise count on their effect. */
 static uint32_t check_instructions_for_stopped(struct building *b, const struct group *g)
 {
     const struct instructions *given = &b->cmd.operate.instructions;
@@ -154,6 +154,8 @@ static uint32_t check_instructions_for_stopped(struct building *b, const struct 
         b->cmd.kind == COMMAND_RESOURCE_OFFLINE
             ? cluster_resource_by_name(replica_cluster(b->api->config.replica), b->cmd.name)
             : NULL;
+    bool knows_saves = cluster_level(api_cluster(b->api)) >= GUEST_FILES_LEVEL;
+    bool saves = false, has_memory = false;
     unsigned count = 0;
 
     for (unsigned i = 0; b->cmd.kind != COMMAND_RESOURCE_RESTART && i < g->resource_count; i++) {
@@ -165,24 +167,35 @@ static uint32_t check_instructions_for_stopped(struct building *b, const struct 
         if (t == NULL || !type_takes_instruction(t) || (named != NULL && r != named) ||
             type_find_instruction(t, given->data, given->len, &one) != 0)
             continue;
-        if (contradicts_saved_state(r, &one))
+        if (resource_is_saved(r) && !asks_to_keep_memory(&one))
             return build_refuse(b, ERROR_INVALID_STATE,
                                 "%s is saved, so it cannot follow the instruction: bring it online "
                                 "first, with --set vm=discard-state to boot it without its memory",
                                 r->name);
-        if (!instructions_come_too_late(r, given) || count++ >= SHOWN_MAX)
+        bool is_too_late = instructions_come_too_late(r, given);
+        bool has_never_run = r->operation == 0 && !group_is_set(g);
+
+        if (strcmp(r->type, GUEST_TYPE) == 0 && asks_to_keep_memory(&one)) {
+            saves = true;
+            has_memory |= resource_is_saved(r) || (!is_too_late && !has_never_run);
+        }
+        if (!is_too_late || count++ >= SHOWN_MAX)
             continue;
         const char *text = arena_printf(
             &b->arena, "the instruction \"%s\" has no effect on %s, which was already %s",
             proplist_name(&one, &b->arena), r->name,
             r->state == RESOURCE_FAILED ? "stopped by a failure" : "offline");
 
-        if (t->idle_advice != NULL && cluster_level(api_cluster(b->api)) < GUEST_FILES_LEVEL)
+        if (t->idle_advice != NULL && !knows_saves)
             text = arena_printf(
                 &b->arena, "%s. %s", text,
                 phrase_fill(t->idle_advice, shell_operand(g->name).text, NULL, &advice));
         build_warn(b, text);
     }
+    /* A guest that is off keeps neither its group from moving, nor another from being saved. */
+    if (knows_saves && saves && !has_memory && b->cmd.kind != COMMAND_GROUP_MOVE)
+        return build_refuse(b, ERROR_INVALID_STATE,
+                            "the guest is off, so it has no memory to save: omit the instruction");
     if (count > SHOWN_MAX)
         build_warn(b, arena_printf(&b->arena, "%u more were already offline", count - SHOWN_MAX));
     return 0;

@@ -1,8 +1,8 @@
 """The cluster knows that a guest is saved, shows it, and refuses what would lose its memory."""
 import pytest
-from guests import give_libvirt, why_no_guests
+from guests import LIBVIRT, despite_the_cluster, give_libvirt, start_libvirt, why_no_guests
 from hosts import cluster, wait_for
-from vms import runs_on_with_its_memory, vm_maker
+from vms import libvirt_waits, runs_on_with_its_memory, vm_maker
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
 long = pytest.mark.long
@@ -55,6 +55,9 @@ def test_a_saved_guest_is_shown_as_saved_and_keeps_its_memory(nodes, vm):
     runs_on_with_its_memory(vm, n2)
     vm.offline("turn-off")
     assert not is_saved(vm)
+    for kind, name in ("group", vm.group), ("resource", vm.name):
+        assert "no memory to save" in refusal(vm, kind, "offline", name, "--set", "vm=save")
+    vm.move(n1, "save")
 
 
 @long
@@ -75,6 +78,19 @@ def test_the_rename_of_a_saved_guest_is_refused_and_undone(vm):
     vm.must("online")
     runs_on_with_its_memory(vm, vm.n1)
     assert "renamed" not in vm.virsh("list --all --name")
+
+
+@long
+@pytest.mark.safety
+def test_a_saved_guest_is_not_resumed_with_a_disk_that_its_definition_has_given_up(vm):
+    vm.offline()
+    vm.virsh(f"dumpxml {vm.name} >/tmp/whole.xml")
+    vm.virsh(f"detach-disk {vm.name} {vm.image} --config")
+    wait_for(lambda: vm.image not in vm.n1.holdfast("guest", "show", vm.name), "it is gone", 60)
+    assert "replaced or removed" in " ".join(vm.refuses("online").split())
+    vm.n1.holdfast("guest", "apply", vm.name, "/tmp/whole.xml")
+    vm.must("online")
+    runs_on_with_its_memory(vm, vm.n1)
 
 
 @long
@@ -113,3 +129,83 @@ def test_a_managed_save_is_resumed_when_the_wait_for_its_tool_is_over(vm):
     vm.virsh(f"managedsave {vm.name}")
     wait_for(lambda: vm.pids(vm.n1), "the guest runs again", 120)
     runs_on_with_its_memory(vm, vm.n1)
+
+
+def leave_an_image_in_libvirt(vm):
+    """A turn-off does not ask libvirt, so no driver takes this image over."""
+    vm.virsh(f"managedsave {vm.name}")
+    vm.must("offline", "--ignore-locked", instruction="turn-off")
+    assert "saved" in vm.virsh("list --all --managed-save")
+
+
+@long
+@pytest.mark.safety
+def test_an_image_that_no_driver_took_over_is_kept_until_it_is_resumed(vm):
+    leave_an_image_in_libvirt(vm)
+    vm.move(vm.hosts[1])
+    wait_for(lambda: f"{vm.name}: libvirt on the guest's former owner has a managed save image" in
+             vm.n1.sh("journalctl -u holdfastd"),
+             "the former owner keeps its image", 60)
+    vm.move(vm.n1)
+    said = " ".join(vm.refuses("online").split())
+    assert f"{despite_the_cluster(vm.name)} virsh start {vm.name}" in said and is_saved(vm)
+    vm.n1.sh(f"{despite_the_cluster(vm.name)} virsh start {vm.name}")
+    vm.must("online")
+    runs_on_with_its_memory(vm, vm.n1)
+
+
+@long
+def test_an_image_that_a_run_on_another_node_has_outdated_does_not_block_a_start(nodes):
+    with vm_maker(nodes) as make:
+        vm = make()
+        for node in nodes:
+            vm.virsh(f"define {vm.xml}", node)
+        vm.set(f"Domain={vm.name}")
+        vm.online()
+        leave_an_image_in_libvirt(vm)
+        vm.must("online", "--node", "n2")
+        vm.wait_until_it_counts()
+        vm.offline("turn-off")
+        vm.move(vm.n1)
+        assert "has run on another one since" in vm.loses_its_memory()
+
+
+@long
+@pytest.mark.safety
+def test_an_image_is_not_resumed_after_another_program_has_run_the_guest_without_it(nodes):
+    with vm_maker(nodes) as make:
+        vm = make(disk="hidden")  # No stamp shows that such a disk has changed.
+        vm.virsh(f"define {vm.xml}")
+        vm.set(f"Domain={vm.name}")
+        vm.online()
+        vm.virsh(f"managedsave {vm.name}")
+        vm.wait_for_notice("was saved through libvirt")
+        vm.virsh(f"create {vm.xml}")
+        vm.wait_for_notice("was saved through libvirt", present=False)
+        vm.n1.holdfast("resource", "lock", vm.name, "--keep", "running", "--reason", "test",
+                       "--for", "1h")
+        vm.virsh(f"destroy {vm.name}")
+        vm.wait_for_notice("under a lock")
+        vm.must("offline", "--ignore-locked")
+        assert not is_saved(vm) and vm.states() == []
+
+
+@long
+@pytest.mark.safety
+def test_a_save_whose_report_is_lost_is_shown_all_the_same(nodes, vm):
+    """The daemon does not learn of the save before its machine loses power."""
+    n1 = nodes[0]
+    with libvirt_waits(n1, "release") as arrives:
+        vm.call("offline")
+        arrives()
+        n1.sh("systemctl kill --kill-whom=main --signal=STOP holdfastd")
+    wait_for(lambda: vm.states() == ["saved"], "the guest is saved", 60)
+    n1.machine.cut_power()
+    n1.machine.boot()
+    n1.sh(f"ln -sfT {LIBVIRT}/run/libvirt /run/libvirt")
+    start_libvirt(n1)
+    n1.wait("node", "n1", "Up")
+    wait_for(lambda: is_saved(vm), "the cluster knows of the save", 120)
+    assert "--discard-state" in refusal(vm, "resource", "delete", vm.name)
+    vm.must("online", "--node", "n2")
+    runs_on_with_its_memory(vm, nodes[1])

@@ -1,14 +1,17 @@
 """Held guests over REST and in the console. They need libvirt, and so a machine."""
 
+import holdfast
 import pytest
 from selenium.webdriver.common.keys import Keys
 
 from browser import DIALOG
+from c_programs import call_for_group, compile_program
 from described import Described
 from filling import FormBrowser
 from guests import Guest, give_libvirt, why_no_guests
 from hosts import cluster
 from machine_web import web_of
+from waiting import wait_for
 
 pytestmark = pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())
 
@@ -24,6 +27,11 @@ def create_unheld(host, name):
     guest = Guest([host], name)
     host.holdfast("group", "create", f"{name}-group")
     host.holdfast("resource", "create", f"{name}-group/{name}", "--type", "vm", *guest.properties)
+
+
+def create_running(host, name):
+    create_unheld(host, name)
+    host.holdfast("group", "online", f"{name}-group", "--wait")
 
 
 def test_rest_serves_a_guest_as_described(n1):
@@ -113,3 +121,45 @@ def test_the_console_adopts_edits_and_releases_a_guest(n1):
         page.press("Release wiki")
         page.wait_text("libvirt on n1 has the guest", within="#outcomes")
     assert "mine" in n1.sh("virsh -c qemu:///system dumpxml wiki")
+
+
+def test_rest_and_python_show_a_saved_guest_and_delete_it_only_on_request(n1):
+    socket = n1.path("/run/holdfast/api.sock")
+    with web_of(n1, "full") as web, holdfast.Cluster(socket) as python:
+        api = Described(web)
+        for name in "by-rest", "by-python":
+            create_running(n1, name)
+            assert api.get(f"/resources/{name}")["saved"] is False
+            assert python.wait(python.group.offline(f"{name}-group"))["saved"]
+        assert api.get("/groups/by-rest-group")["saved"] and api.get("/resources/by-rest")["saved"]
+        assert "discard_state" in api("DELETE", "/resources/by-rest", status=409).text
+        api("DELETE", "/resources/by-rest?discard_state=true")
+
+        assert python.resource.get("by-python")["saved"]
+        with pytest.raises(holdfast.Error, match="discard_state"):
+            python.resource.delete("by-python")
+        python.resource.delete("by-python", discard_state=True)
+    assert not any(n1.ask("resource", "show", name) for name in ("by-rest", "by-python"))
+
+
+@pytest.mark.long
+def test_a_c_program_destroys_the_group_of_a_running_guest(n1, tmp_path):
+    create_running(n1, "by-c")
+    assert call_for_group(compile_program("outcome", tmp_path), n1.path("/run/holdfast/api.sock"),
+                          "destroy", "by-c-group") == ("accepted", 0)
+    assert n1.ask("group", "show", "by-c-group") is None
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name, state", [("asleep", "Offline (saved)"), ("awake", "Online")])
+def test_the_console_deletes_a_guest_after_it_has_named_the_loss(n1, name, state):
+    create_running(n1, name)
+    if state != "Online":
+        n1.holdfast("group", "offline", f"{name}-group", "--wait")
+    with web_of(n1, "full") as web, FormBrowser() as page:
+        page.open(web, f"#why=group:{name}-group")
+        page.wait_text(f"{state} on n1", within=DIALOG)
+        page.press("Delete…")
+        page.wait_text(f"The memory of {name} is lost", within=DIALOG)
+        page.press(f"Delete {name}-group and discard the memory")
+        wait_for(lambda: n1.ask("group", "show", f"{name}-group") is None, "it is deleted", 60)

@@ -19,4 +19,5 @@ holdfast_replace: ""
 holdfast_console: {}
 holdfast_definition: ""
 holdfast_delete: false
+holdfast_discard_state: false
 holdfast_timeout: 300

@@ -83,6 +83,10 @@ argument_specs:
         type: bool
         default: false
         description: Delete objects that the definition calls absent, and unlisted resources of its groups.
+      holdfast_discard_state:
+        type: bool
+        default: false
+        description: Delete a virtual machine even if it is saved, or its stop saves it. Its memory is lost.
       holdfast_timeout:
         type: int
         default: 300

@@ -10,7 +10,9 @@
   when: not (ansible_check_mode and holdfast_is_new_cluster)
   delegate_to: "{{ holdfast_contact }}"
   vars:
-    holdfast_input: "{{ ['-'] + (['--delete'] if holdfast_delete | bool else []) }}"
+    holdfast_input: >-
+      {{ ['-'] + (['--delete'] if holdfast_delete | bool else [])
+         + (['--discard-state'] if holdfast_discard_state | bool else []) }}
     holdfast_is_planned: "{{ holdfast_plans.results | map(attribute='rc') | reject('in', [0, 5]) | list | length == 0 }}"
     holdfast_plan: "{{ holdfast_plans.results[0].stdout | from_json }}"
     holdfast_plan_text: "{{ holdfast_plans.results[1] }}"
@@ -33,7 +35,8 @@
       ansible.builtin.debug:
         msg: >-
           holdfast_definition cannot be applied{{ ' before the new nodes have joined' if holdfast_is_early else '' }}:
-          {{ holdfast_plan_text.stderr or holdfast_plans.results[0].stderr }}
+          {{ (holdfast_plan_text.stderr or holdfast_plans.results[0].stderr)
+             | replace('--discard-state', 'holdfast_discard_state') }}
       vars:
         holdfast_is_early: >-
           {{ ansible_check_mode and ansible_play_hosts | select('in', holdfast_hosts) | map('extract', holdfast_hosts)
@@ -65,5 +68,7 @@
 
     - name: Report why the definition is not in effect
       ansible.builtin.fail:
-        msg: "{{ holdfast_applied.stderr | default('holdfast could not be run.') }}"
+        msg: >-
+          {{ holdfast_applied.stderr | default('holdfast could not be run.')
+             | replace('--discard-state', 'holdfast_discard_state') }}
       when: not ansible_check_mode and holdfast_applied.rc | default(1) != 0
