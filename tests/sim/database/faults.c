@@ -4,12 +4,13 @@
 
 #include "tests/sim/database/wal.h"
 
-enum { STRIKE_MS = 20000, HANG_MS = 27000 };
+enum { STRIKE_MS = 20000, HANG_MS = 27000, PLOT_CALM_MS = 3000 };
 
 static unsigned kinds;        /* A bit for each fault of this history. */
 static unsigned restlessness; /* How often in a thousand a change is followed by a fault. */
 static uint64_t pause_ms, next_ms, calm_ms;
 static bool is_next_primary_doomed;
+static struct node *favourite; /* The operator's choice until the healing; nullptr: any copy. */
 static uint64_t doom_ms, hang_ms;
 
 static uint64_t a_while(void)
@@ -228,6 +229,13 @@ static void recover_by_force(struct node *unused)
         cut_all_power(unused);
 }
 
+static void recover_with(struct node *n)
+{
+    favourite = n;
+    for (unsigned tries = 0; tries < 10 && !oracle_record_is_outdated(); tries++)
+        recover_by_force(n);
+}
+
 static void admit_stranger(struct node *unused)
 {
     (void)unused;
@@ -288,6 +296,19 @@ static const struct fault {
     {"disk may hang", doom_disk, 150, 1000},
 };
 
+/* Random faults seldom meet a primary that alone has the oldest waiting WAL. So when the
+ * repository stays away, they wait for one of these, which strikes once its disk is this full. */
+static const struct plot {
+    const char *name;
+    void (*strike)(struct node *n);
+    unsigned percent;
+} plots[] = {
+    {"switchover with a backlog", move_promotion, 85},
+    {"forced recovery with a backlog", recover_with, 85},
+    {"forced recovery with a full disk", recover_with, 100},
+};
+static const struct plot *plot; /* nullptr: there is none, or it is over. */
+
 /* ----------------------------------------------------------------- choosing */
 
 void faults_choose(void)
@@ -298,6 +319,8 @@ void faults_choose(void)
     /* WAL gets lost when it changes hands, so most histories with an archive have switchovers. */
     for (unsigned i = 0; world.has_archive && i < COUNT(faults); i++)
         kinds |= faults[i].strike == move_promotion && chance(700) ? 1U << i : 0;
+    if (world.has_archive)
+        plot = &plots[between(0, COUNT(plots) - 1)];
     world.lateness = chance(300) ? 0 : (unsigned)between(10, 150);
     restlessness = (unsigned)between(0, 200);
     pause_ms = between(1000, world.has_archive ? 16000 : 4000);
@@ -356,10 +379,25 @@ static void act_as_operator(void)
 {
     if (!oracle_record_is_outdated() || !chance(3))
         return;
-    struct node *n = any_node();
+    struct node *n = favourite != nullptr && !world.is_healed ? favourite : any_node();
 
     if (n->has_power && node_has_data(n))
         force(n);
+}
+
+static void follow_plot(void)
+{
+    struct node *n = cluster_promoted();
+
+    if (plot == nullptr || !repository_stays_away() || world.is_healed || n == nullptr ||
+        n->promotion != PROMOTION_ONLINE)
+        return;
+    calm_ms = MAX(calm_ms, world.now_ms + PLOT_CALM_MS);
+    if (100 * disk_of(n)->used < plot->percent * disk_of(n)->capacity)
+        return;
+    trace(n, "FAULT: %s", plot->name);
+    plot->strike(n);
+    plot = nullptr;
 }
 
 void faults_tick(void)
@@ -370,6 +408,7 @@ void faults_tick(void)
         tend_machine(n);
     strike_doomed_primary();
     hang_doomed_disk();
+    follow_plot();
     act_as_operator();
     if (world.is_healed || lasts(next_ms) || lasts(calm_ms))
         return;

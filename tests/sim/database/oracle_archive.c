@@ -2,7 +2,8 @@
  *
  * - A complete file that the archive lacks is on some disk, unless the operator has given it up or
  *   a fault has destroyed the last disk with it.
- * - The archive gets only complete files, and from no driver those of another history.
+ * - The archive gets only complete files, and from no driver those of another history. A driver
+ *   does not even link an incomplete file, or give one to a command that fails.
  * - The status asks for a decision before waiting WAL fills a disk.
  * - After the healing, a restore finds each file, and the drivers keep none. */
 #include <stdio.h>
@@ -143,6 +144,13 @@ static bool is_complete(struct file_name name, struct contents c)
            last->index + 1 == (name.segment + 1) * SEGMENT_RECORDS;
 }
 
+void oracle_on_use(const struct node *n, const char *verb, struct file_name name,
+                   struct contents contents)
+{
+    if (!is_complete(name, contents))
+        fail("%s %s %s with wrong or incomplete contents", n->name, verb, file_name_text(name));
+}
+
 void oracle_on_archiving(const struct node *n, struct file_name name, struct contents contents,
                          bool is_driver)
 {
@@ -152,8 +160,7 @@ void oracle_on_archiving(const struct node *n, struct file_name name, struct con
     if (!is_driver && name.segment != 0 &&
         wal_segment_name(&n->data, name.segment).timeline != name.timeline)
         return;
-    if (!is_complete(name, contents))
-        fail("%s archives %s with wrong or incomplete contents", n->name, file_name_text(name));
+    oracle_on_use(n, "archives", name, contents);
     /* A driver acts on the state that it has read, so only a new one must know better. */
     for (unsigned cursor = 0; is_driver && n->driver.tools_lineage == world.record.lineage &&
                               next_missing(history(), &cursor, &file);)

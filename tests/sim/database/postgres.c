@@ -282,6 +282,9 @@ static void become_primary(struct node *n)
         begin_timeline(&n->data);
         write_record(n, false);
         wal_promote(n);
+        /* A promotion requests a checkpoint, which may end before the driver's next step. */
+        if (world.has_archive && chance(500))
+            n->server.next_checkpoint_ms = 0;
     } else if (!write_checkpoint(n)) {
         return;
     }

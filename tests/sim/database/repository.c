@@ -12,21 +12,31 @@
 enum { PATIENCE_MS = 200000 };
 
 static struct files archived;
-static bool is_away, has_two_destinations;
+static bool is_away, stays_away, has_two_destinations;
 static unsigned outage_count;
+/* How often in a thousand a driver's command fails after its work, as when its connection breaks.
+ * The file is then a duplicate. */
+static unsigned lost_answers;
 static uint64_t change_ms, faulty_ms;
 static unsigned readiness; /* How often in a thousand ticks the operator answers a question. */
+
+bool repository_stays_away(void)
+{
+    return is_away && stays_away;
+}
 
 void repository_choose(void)
 {
     bool are_alike = chance(300);
 
-    world.has_restore_command = chance(600);
-    world.refuses_duplicates = chance(500);
+    stays_away = chance(250);
+    world.has_restore_command = stays_away || chance(600);
+    world.refuses_duplicates = stays_away || chance(500);
+    lost_answers = world.has_restore_command && chance(stays_away ? 700 : 300) ? 300 : 0;
     has_two_destinations = world.seed % 3 == 1;
-    world.load = (unsigned)between(10, 60);
+    world.load = stays_away ? 100 : (unsigned)between(10, 60);
     readiness = chance(300) ? (unsigned)between(1, 5) : 0;
-    change_ms = world.now_ms + between(2000, 20000);
+    change_ms = world.now_ms + between(stays_away ? 15000 : 2000, 20000);
     EACH_NODE (n) {
         disk_of(n)->capacity =
             are_alike && n->id > 0 ? disk_of(world.nodes)->capacity : (unsigned)between(40, 120);
@@ -56,7 +66,7 @@ void repository_tick(void)
 {
     if (!world.has_archive)
         return;
-    if (world.is_healed ? is_away : is_due(change_ms)) {
+    if (world.is_healed ? is_away : is_due(change_ms) && !(is_away && stays_away)) {
         is_away = !is_away;
         outage_count += is_away;
         change_ms = world.now_ms + between(500, is_away && chance(700) ? 150000 : 15000);
@@ -110,7 +120,7 @@ bool repository_store(const struct node *n, struct file_name name, struct conten
         f->inode->contents = contents;
     }
     f->status = is_away ? STATUS_READY : STATUS_DONE;
-    return !is_away;
+    return !is_away && !(is_driver && chance(lost_answers));
 }
 
 /* History files come first. */

@@ -45,6 +45,9 @@ static void start_shell(struct instance *in, struct program *p, const char *cons
 
     p->input = is_fetched ? repository_fetch(named_file(p->restore_command, 1))
                           : wal_files_open_path(world.current, path);
+    if (p->input != nullptr)
+        oracle_on_use(world.current, "offers", named_file(p->archive_command, 2),
+                      p->input->contents);
     world.current->driver.tools_lineage = in->view.record.lineage;
 }
 

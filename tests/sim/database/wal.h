@@ -47,6 +47,9 @@ bool wal_finish_rewind(struct node *n, const struct node *source);
 /* ------------------------------------------------------------- repository.c */
 
 void repository_choose(void);
+/* Return whether an outage has begun that lasts until the healing. In such a history the commands
+ * are like those of PostgreSQL's manual: they refuse duplicates, and can restore. */
+bool repository_stays_away(void);
 /* Take the repository away and bring it back, and act as the operator who reads the warnings. */
 void repository_tick(void);
 /* Run archive_command, for a driver or a server. Returns whether it has succeeded. */
@@ -66,6 +69,9 @@ void repository_run_archiver(struct node *n);
 void oracle_archive_tick(void);
 /* The cluster has begun to keep its ledger, so the operator takes the base backup. */
 void oracle_on_ledger(void);
+/* A file is used as a complete one. `verb` says how, as in "links". */
+void oracle_on_use(const struct node *n, const char *verb, struct file_name name,
+                   struct contents contents);
 void oracle_on_archiving(const struct node *n, struct file_name name, struct contents contents,
                          bool is_driver);
 void oracle_on_question(void);

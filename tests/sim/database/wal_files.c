@@ -208,6 +208,7 @@ const char *wal_files_link_into_spool(struct instance *in, struct wal_names name
         if (f == NULL || files_open(spool, f->name) != NULL)
             continue;
         trace(n, "the driver links %s into %s", names.items[i], spool->path);
+        oracle_on_use(n, "links", f->name, f->inode->contents);
         files_link(spool, f->name, f->inode);
     }
     return NULL;
