@@ -126,7 +126,7 @@ function body(answer) {
         cutTable(['Group', 'State', 'Placed there because'], groups, group => [
             button(group.name, () => showGroup(group.name), 'link'),
             [stateWord(answer, group.state), stateRemark(group),
-                group.owner && ` on ${group.owner}`],
+            group.owner && ` on ${group.owner}`],
             group.placed?.cause_text,
         ]),
         attributesView(answer.attributes),
