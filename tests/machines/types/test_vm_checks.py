@@ -179,8 +179,9 @@ def test_a_running_or_saved_guest_needs_what_it_has_now(nodes, new_vm):
     vm.offline("save")
     for record in n1.path(vm.state_path).glob("*/*.kept-*/devices.xml"):
         record.unlink()  # Now only the saved state knows of the disk.
-    answer_with("disk /tmp/local.img", n2, vm)
-    assert ask(n1, vm) == ""
+    paths = [n1.ask("resource", "show", vm.name)["state_directory"]]  # As the daemon asks.
+    answer_with("disk /tmp/local.img", n2, vm, state_paths=paths)
+    assert ask(n1, vm, state_paths=paths) == ""
 
 
 # ------------------------------------------------------------------ copies of definitions
