@@ -129,6 +129,7 @@ def test_a_guest_does_not_start_while_another_has_attached_its_disk(nodes, new_v
              "the edit is refused", 60)
     second.online()
     assert disks(second, n1)["hda"] == second.image
+    n1.sh(f"rm {DATA}/definitions/*/lost-edit.xml")  # Its warning would outlast this test.
 
     second.virsh(f"attach-disk {second.name} {first.image} vdb --subdriver qcow2 --live")
     wait_for(lambda: any(f"both use {first.image}" in text for text in warnings(first)),
