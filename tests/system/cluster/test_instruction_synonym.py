@@ -20,12 +20,12 @@ def test_the_synonym_is_checked_and_replaced_by_the_called_node() -> None:
         c.cli("n1", "group", "create", "g")
         c.cli("n1", "resource", "create", "g/guest", "--type", "vm", "Domain=guest")
 
-        assert offline(f"{SYNONYM}=save") == (True, "")
+        assert offline(f"{SYNONYM}=shut-down") == (True, "")
         # The nodes and monitors read the instruction from the log, and know only one name.
         assert is_in_raft_log(c, NAME) and not is_in_raft_log(c, SYNONYM)
-        accepted, said = offline(f"{SYNONYM}:sz=save")
+        accepted, said = offline(f"{SYNONYM}:sz=shut-down")
         assert not accepted and "must be a DWORD" in said
 
-        assert offline(f"{SYNONYM}=save", f"{NAME}=save") == (True, "")
-        accepted, said = offline(f"{SYNONYM}:sz=save", "vm=turn-off")
+        assert offline(f"{SYNONYM}=shut-down", f"{NAME}=shut-down") == (True, "")
+        accepted, said = offline(f"{SYNONYM}:sz=shut-down", "vm=turn-off")
         assert accepted and f'"{SYNONYM}" is ignored: "vm" has another value' in said

@@ -250,6 +250,7 @@ def walk_groups(api, change):
                         ("Resource", ["c", "copy", "copy@n1"])):
         fields = {field for name in names for field in api.get(f"/{kind.lower()}s/{quoted(name)}")}
         fields |= held.keys() if kind == "Resource" else set()
+        fields |= {"commits_wait"} if kind == "Group" else set()  # Only a stalled database has it.
         assert fields == schemas[kind]["properties"].keys(), "see api/reference.txt"
     change("PATCH", "/resources/c", {"properties": {"RestartAction": 0}})
     assert "not a systemd timer" in api("POST", "/resources/c/run", status=400).json["detail"]
