@@ -13,14 +13,14 @@
 #ifndef HOLDFAST_GROUPMGR_STATE_RESOURCES_PROMOTION_H
 #define HOLDFAST_GROUPMGR_STATE_RESOURCES_PROMOTION_H
 
+#include "base/copy_report.h"
 #include "groupmgr/state/objects.h"
 
 #define PROMOTION_TYPE "Promotion"
 #define PROMOTION_OF "Of"
 #define POSTGRESQL_TYPE "PostgreSQL"
+#define MIRROR_TYPE "Mirror"
 /* Prefixes of node attributes; the name of the promotable resource follows. */
-#define SCORE_PREFIX "master-"
-#define OUTDATED_PREFIX "outdated-"
 
 /* ------------------------------------------------------------------- roles */
 

@@ -4,42 +4,22 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/copy_report.h"
 #include "base/digest.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "net/message.h"
-#include "resources/driver/daemon_call.h"
+#include "resources/driver/copy_view.h"
 
 #define SECRET_PREFIX "holdfast-secret-"
 #define REACHED_PREFIX "wal-reached-"
-#define SCORE_PREFIX "master-"
 
-enum { CALL_MS = 2000, APPLY_MS = 2 };
+enum { APPLY_MS = 2 };
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
 static const struct value *answer; /* The last reply of attribute.view; in the instance's arena. */
 static uint64_t written_index;
 static uint64_t digest, former_digest;
 static bool is_damaged;
-
-/* Send an API request to this node's daemon, and release `params`. */
-static struct daemon_answer call_daemon_api(struct instance *in, const char *method,
-                                            struct message *params)
-{
-    const char *socket = getenv(DAEMON_SOCKET_VARIABLE);
-    const struct daemon_request request = {.socket = socket != NULL ? socket : "",
-                                           .method = method,
-                                           .params = message_bytes(params),
-                                           .limit_ms = CALL_MS};
-
-    account_become_root(true);
-    struct daemon_answer result = daemon_call(&request, &in->arena);
-
-    account_become_root(false);
-    message_release(params);
-    return result;
-}
 
 static const char *attribute_name(struct instance *in, const char *prefix)
 {
@@ -49,7 +29,7 @@ static const char *attribute_name(struct instance *in, const char *prefix)
 /* Get an attribute of `owner`, which is the cluster or one instance; "" if it is missing. */
 static const char *get_attribute(struct instance *in, const struct value *owner, const char *prefix)
 {
-    return value_text(value_get(owner, "attributes"), attribute_name(in, prefix));
+    return copy_view_attribute(in->d, owner, prefix, &in->arena);
 }
 
 static const struct value *get_local_instance(const struct instance *in)
@@ -139,14 +119,13 @@ static bool refresh_cluster_view(struct instance *in)
     bool was_lost = answer == nullptr;
 
     for (uint64_t begin_ms = clock_boot_ms();; poll(NULL, 0, APPLY_MS)) {
-        struct message params;
-
-        sink_kv_str(message_begin_map(&params), "copy", in->d->resource);
-        answer = call_daemon_api(in, "attribute.view", &params).result;
+        account_become_root(true);
+        answer = copy_view_request(in->d, &in->arena);
+        account_become_root(false);
         if (answer != NULL && value_number(answer, "index") >= written_index &&
             parse_cluster_view(in))
             return true;
-        if (was_lost || answer == NULL || is_damaged || elapsed_ms(begin_ms) > CALL_MS)
+        if (was_lost || answer == NULL || is_damaged || elapsed_ms(begin_ms) > COPY_VIEW_CALL_MS)
             break;
     }
     answer = NULL;
@@ -209,33 +188,19 @@ enum scope { OF_CLUSTER, OF_INCARNATION, OF_NODE, OF_PRIMARY_INCARNATION };
 static bool commit_attribute(struct instance *in, enum scope scope, const char *prefix,
                              const char *value, uint64_t *ret_index)
 {
-    struct message params;
-
-    if (answer == NULL || holds_lease_expiry_ms(in->d->holds) != 0)
+    if (answer == NULL)
         return false;
     unsigned copy = scope == OF_PRIMARY_INCARNATION ? in->view.record.primary : in->view.self;
-    const char *old = get_attribute(
-        in, scope == OF_CLUSTER ? answer : &value_get(answer, "copies")->items[copy], prefix);
+    const struct copy_attribute attribute = {
+        .copy = scope == OF_CLUSTER ? nullptr : &value_get(answer, "copies")->items[copy],
+        .prefix = prefix,
+        .is_transient = scope != OF_CLUSTER && scope != OF_NODE};
 
-    if (strcmp(old, value) == 0)
-        return true;
-    struct sink *out = message_begin_map(&params);
-    sink_kv_str(out, "name", attribute_name(in, prefix));
-    sink_kv_str(out, "node", scope == OF_CLUSTER ? NULL : in->view.copies[copy].node);
-    sink_kv_str(out, "lifetime", scope == OF_CLUSTER || scope == OF_NODE ? "forever" : "reboot");
-    sink_kv_str(out, "if_value", old);
-    sink_kv_str(out, "writer", in->d->node);
-    sink_kv_uint(out, "incarnation", value_number(answer, "incarnation"));
-    sink_kv_uint(out, "timeout_ms", CALL_MS);
-    if (value[0] != '\0')
-        sink_kv_str(out, "value", value);
-    struct daemon_answer result =
-        call_daemon_api(in, value[0] != '\0' ? "attribute.set" : "attribute.delete", &params);
+    account_become_root(true);
+    const char *error = copy_view_commit(in->d, answer, attribute, value, ret_index, &in->arena);
 
-    if (result.code != 0)
-        return false;
-    *ret_index = value_number(result.result, "index");
-    return true;
+    account_become_root(false);
+    return error == nullptr;
 }
 
 /* Commit the attribute, and wait until the local cluster state includes the write. */

@@ -18,10 +18,10 @@
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_CLUSTER_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_CLUSTER_H
 
+#include "base/copy_report.h"
 #include "resources/types/postgresql/instance.h"
 
 #define RECORD_PREFIX "postgresql-"
-#define CONSENT_PREFIX "accept-loss-"
 #define GAP_CONSENT_PREFIX "accept-archive-gap-"
 #define SERVED_PREFIX "served-"
 #define NEEDED_PREFIX "wal-needed-"
