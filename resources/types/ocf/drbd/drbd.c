@@ -4,19 +4,19 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "base/text.h"
+#include "resources/drbd/clients.h"
+#include "resources/drbd/frozen_writes.h"
 #include "resources/driver/daemon_call.h"
 #include "resources/driver/program.h"
 #include "resources/guardian/orphans.h"
 #include "resources/os/selinux.h"
 #include "resources/schema/describe.h"
 #include "resources/types/ocf/cluster_view.h"
-#include "resources/types/ocf/drbd/clients.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/roles.h"
 #include "resources/types/ocf/tool_call.h"
@@ -31,7 +31,7 @@
     STATE "grep -E ' peer-disk:(Diskless|Failed)' | grep -qv ' peer-client:yes'"
 
 enum { TOPIC_CONFIGURATION, TOPIC_STATE };
-enum { PROGRAM_MS = 20000, KILL_MS = 2000 };
+enum { PROGRAM_MS = 20000 };
 
 static bool is_drbd_clone_instance(const struct instance *in)
 {
@@ -248,7 +248,7 @@ enum driver_outcome drbd_check(const struct instance *in, bool thorough)
         return DRIVER_DONE;
     if (resume_suspended_writes(in) != DRIVER_DONE)
         return DRIVER_FAILED;
-    if (resource_is_promoted(in) && run_script(in, HAS_FAILED_PEER_DISK) == 0)
+    if (run_script(in, HAS_FAILED_PEER_DISK) == 0)
         run_drbd_handler(in, "drbd-fence-failed-disks");
     if (thorough || !is_checked)
         driver_report_notice(TOPIC_CONFIGURATION, NOTICE_WARNING, "%s", find_config_error(in));
@@ -282,24 +282,15 @@ static uint64_t longest_stop_budget_ms(struct driver *d)
     return longest_ms;
 }
 
-/* With the disk detached first, DRBD treats this node as a crashed primary, and not as one half of
- * a split brain. A forced demotion fails all frozen writes, but only DRBD 9.1.7 and later have it.
- * Otherwise a write that has reached the local disk completes with success. */
+/* A forced demotion fails all frozen writes, but only DRBD 9.1.7 and later have it. */
 static void discard_frozen_writes(const struct instance *in)
 {
-    static const char script[] =
-        DRBDADM "disconnect --force \"$DRBD_RESOURCE\"\n" DRBDADM
-                "detach --force \"$DRBD_RESOURCE\" && " DRBDADM "resume-io \"$DRBD_RESOURCE\"";
-    int error = drbd_clients_block(blocked_clients_path(in));
+    static const char script[] = IS_DRBD_9
+        " && " DRBDADM "secondary --force \"$DRBD_RESOURCE\"\n" DRBDADM
+        "disconnect --force \"$DRBD_RESOURCE\"\n" DRBD_DISCARD_FROZEN_WRITES(DRBDADM,
+                                                                             "\"$DRBD_RESOURCE\"");
 
-    if (error != 0) {
-        driver_log("DRBD's writes stay frozen, since the clients of this node cannot be blocked: "
-                   "%s. Reboot the node",
-                   strerror(error));
-        return;
-    }
-    run_script(in, IS_DRBD_9 " && " DRBDADM "secondary --force \"$DRBD_RESOURCE\"");
-    if (run_script(in, script) == 0)
+    if (drbd_prepare_to_discard_writes(blocked_clients_path(in)) && run_script(in, script) == 0)
         driver_log("detached DRBD's disk to fail its frozen writes: the lease has expired");
 }
 
@@ -313,6 +304,6 @@ void drbd_release_frozen_writes(const struct instance *in)
         return;
     if (end_ms == 0)
         run_drbd_handler(in, "drbd-resume");
-    else if (clock_boot_ms() >= end_ms + longest_stop_budget_ms(in->d) + KILL_MS)
+    else if (drbd_writers_are_dead(end_ms, longest_stop_budget_ms(in->d)))
         discard_frozen_writes(in);
 }

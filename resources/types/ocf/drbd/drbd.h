@@ -18,8 +18,8 @@
  * - DRBD never repeats a handler that has failed. The driver then fences and resumes the writes
  *   itself. A lock keeps this node from removing the attribute between those two steps.
  *
- * The invariant has one gap. DRBD calls no handler for a connected peer whose disk fails, and such
- * a disk may come back unmarked. The primary's next check fences that peer.
+ * The invariant has one gap. DRBD calls no handler when the disk of a connected node fails, and
+ * such a disk may come back unmarked. The next check of the other node fences it, even a primary.
  *
  * The functions for the driver do nothing unless the resource is a copy of the agent drbd. */
 #ifndef HOLDFAST_RESOURCES_OCF_DRBD_H
@@ -50,7 +50,7 @@ int drbd_unfence_peer(void);
 int drbd_fence_and_resume_io(void);
 /* With three or more DRBD replicas, fence the peers that are behind. Returns 0, or 1 on error. */
 int drbd_fence_stale_peers(void);
-/* Fence the connected peers whose disks have failed. Returns 0, or 1 on error. */
+/* Fence the connected peers that miss writes on a failed disk. Returns 0, or 1 on error. */
 int drbd_fence_failed_disks(void);
 
 #define DRBDADM "drbdadm ${DRBDCONF:+-c \"$DRBDCONF\"} "

@@ -1,21 +1,20 @@
 /* DRBD's handlers fence-peer and unfence-peer; see drbd.h for the invariant that they keep. */
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/file.h>
 #include <syslog.h>
 #include <unistd.h>
 
+#include "base/copy_report.h"
 #include "base/os/spawn.h"
 #include "base/text.h"
+#include "resources/drbd/marks.h"
 #include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/drbd/drbd.h"
 #include "resources/types/ocf/drbd/state.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/tool_call.h"
-
-#define VALUE_PREFIX "fenced by "
 
 enum {
     PEER_IS_OUTDATED = 4, /* With this exit status DRBD resumes its writes. */
@@ -58,7 +57,7 @@ static const char *handler_init(struct handler *h)
     }
     text = tool_getenv("HOLDFAST_RESOURCE");
     h->resource = arena_strndup(&h->arena, text, strcspn(text, "@"));
-    h->attribute = arena_printf(&h->arena, "outdated-%s", h->resource);
+    h->attribute = arena_printf(&h->arena, OUTDATED_PREFIX "%s", h->resource);
     return refresh_cluster_view(h);
 }
 
@@ -172,7 +171,7 @@ static bool peer_has_newly_lost_disk(const struct handler *h, const char *node)
     const struct drbd_connection *c;
 
     for (unsigned at = 0; (c = next_connection(h, node, &at)) != NULL;)
-        if (c->has_lost_disk)
+        if (c->has_lost_disk && (h->state.is_primary || c->is_primary))
             return get_outdated_flag(h, node) == NULL;
     return false;
 }
@@ -207,8 +206,7 @@ static bool this_node_has_current_data(const struct handler *h)
 static const char *fence_peers(struct handler *h,
                                bool (*is_chosen)(const struct handler *h, const char *node))
 {
-    const char *value = arena_printf(&h->arena, VALUE_PREFIX "%s (%" PRIu64 ".%d)",
-                                     tool_node_name(), h->view.index, (int)getpid());
+    const char *value = drbd_format_mark(MARK_BEHIND, tool_node_name(), h->view.index, &h->arena);
     const char *peer;
 
     if (get_outdated_flag(h, tool_node_name()) != NULL)
@@ -290,7 +288,7 @@ int drbd_fence_failed_disks(void)
 
 static bool peer_is_fenced(const struct handler *h, const char *node)
 {
-    return strncmp(either(get_outdated_flag(h, node), ""), VALUE_PREFIX, strlen(VALUE_PREFIX)) == 0;
+    return drbd_parse_mark(either(get_outdated_flag(h, node), "")) == MARK_BEHIND;
 }
 
 /* Lock the handlers' environment file until this process and its children have exited. */

@@ -8,8 +8,8 @@
  * rule drops all that such a server sends to each of its clients, and the connections are reset.
  * The rule stays until the server has been restarted, since an NFS server would answer a repeated
  * request from its cache. A file lists each rule before it is made. Both end with a reboot. */
-#ifndef HOLDFAST_RESOURCES_OCF_DRBD_CLIENTS_H
-#define HOLDFAST_RESOURCES_OCF_DRBD_CLIENTS_H
+#ifndef HOLDFAST_RESOURCES_DRBD_CLIENTS_H
+#define HOLDFAST_RESOURCES_DRBD_CLIENTS_H
 
 #include "base/value.h"
 

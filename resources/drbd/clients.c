@@ -1,4 +1,4 @@
-#include "resources/types/ocf/drbd/clients.h"
+#include "resources/drbd/clients.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -11,9 +11,9 @@
 #include "resources/driver/driver.h"
 #include "resources/os/netlink.h"
 #include "resources/os/tcp_sockets.h"
-#include "resources/types/ocf/files.h"
 
 enum { PORT_NFS = 2049, PORT_ISCSI = 3260, PORT_NVME = 4420, IPV4_AT = 12 };
+enum { FILE_BYTES_MAX = 1 << 20 };
 
 /* One entry in the file of blocked clients. The struct has no padding. */
 struct blocked {
