@@ -11,20 +11,25 @@
  * need the parameter `resources`.
  *
  * With the parameter `copy`, the answer is only about the clone that this instance belongs to, for
- * a driver that asks many times in a second (resources/types/postgresql/cluster.h):
+ * a driver that asks many times in a second (resources/driver/copy_view.h):
  *
- *   {index, incarnation, epoch, keeps_wal, properties, attributes, floating,
- *    copies: [{node, hosts, addresses, wanted, runs, hung, promoted, target, attributes}]}
+ *   {index, incarnation, epoch, keeps_wal, properties, attributes, floating, budget_ms,
+ *    copies: [{node, hosts, address, addresses, wanted, runs, hung, promoted, target, attributes}],
+ *    others: [{node, attributes}], for the nodes without a copy}
  *
  * Each `attributes` is a map of those whose names end with the clone's name, secret ones included.
  * `wanted` says that no operator has taken the copy offline, even if its node is down or drained.
  * `hung` says that the copy has failed by a timeout and is not back yet, although its node is up.
  * `promoted` says that the promotion runs on that node, or is starting or stopping there, and
  * `target` that it is being moved there. `floating` has the floating IPs of the promotion's group,
- * `hosts` where the node is reached, and `addresses` all of the node's own, each with commas. */
+ * `hosts` where the node is reached, and `addresses` all of the node's own, each with commas.
+ * `address` is the node's in the clone's property Network, or else in the cluster's network.
+ * `budget_ms` is the longest TerminateBudget in the promotion's group. */
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/error.h"
+#include "groupmgr/state/nodes/ip_address.h"
 #include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/sets.h"
@@ -76,8 +81,7 @@ static void write_resource(const struct cluster *c, const struct resource *r, st
     sink_kv_bool(s, "maintenance", r->maintenance);
     sink_kv_bool(s, "promotable", is_promotable);
     sink_kv_bool(s, "promoted", is_promotable && instance_is_promoted(r));
-    sink_kv_uint(s, "budget_ms",
-                 r->terminate_budget_ms > r->budget_ms ? r->terminate_budget_ms : r->budget_ms);
+    sink_kv_uint(s, "budget_ms", MAX(r->terminate_budget_ms, r->budget_ms));
 }
 
 static void write_resources(const struct cluster *c, struct sink *s)
@@ -168,6 +172,25 @@ static const char *format_interface_addresses(const struct node *n, struct arena
     return text;
 }
 
+static const char *format_replication_address(const struct node *n, const struct resource *copy,
+                                              struct arena *a)
+{
+    const char *network = resource_text_property(copy->original, "Network");
+    struct ip_address subnet, address;
+
+    if (network[0] == '\0' && ip_parse_host(n->address, &address))
+        return arena_strdup(a, ip_format(&address).text);
+    for (unsigned i = 0; i < n->interface_count; i++) {
+        const struct interface_facts *f = &n->interfaces[i]->facts;
+
+        if (network[0] == '\0' ? f->carries_cluster
+                               : !f->is_unnumbered && ip_parse_subnet(network, &subnet) &&
+                                     ip_contains(&subnet, &f->address))
+            return arena_strdup(a, ip_format(&f->address).text);
+    }
+    return "";
+}
+
 static const char *format_floating_ips(const struct resource *promotion, struct arena *a)
 {
     const char *text = "";
@@ -191,8 +214,9 @@ static void write_clone_instance(const struct cluster *c, const struct resource 
     const struct resource *p = promotion_of_instance(copy);
     const struct resource *promotion = resource_promotion(copy);
 
-    sink_map(s, 9);
+    sink_map(s, 10);
     sink_kv_str(s, "node", n->name);
+    sink_kv_str(s, "address", format_replication_address(n, copy, a));
     sink_kv_str(s, "hosts", format_node_addresses(c, n, a));
     sink_kv_str(s, "addresses", format_interface_addresses(n, a));
     sink_kv_bool(s, "wanted", copy->group->persistent_online);
@@ -207,6 +231,32 @@ static void write_clone_instance(const struct cluster *c, const struct resource 
     write_attributes(c, n->id, copy->original->name, s);
 }
 
+static void write_nodes_without_instance(const struct cluster *c, const struct resource *original,
+                                         struct sink *s)
+{
+    sink_kv_array_begin(s, "others");
+    for (const struct node *n = nullptr; (n = cluster_next_node(c, n)) != nullptr;) {
+        if (clone_instance_on_node(original, n->id) != nullptr)
+            continue;
+        sink_map(s, 2);
+        sink_kv_str(s, "node", n->name);
+        write_attributes(c, n->id, original->name, s);
+    }
+    sink_end(s);
+}
+
+static uint32_t longest_budget_beside(const struct resource *promotion)
+{
+    uint32_t longest_ms = 0;
+
+    for (unsigned i = 0; promotion != nullptr && i < promotion->group->resource_count; i++) {
+        const struct resource *r = promotion->group->resources[i];
+
+        longest_ms = MAX(longest_ms, MAX(r->terminate_budget_ms, r->budget_ms));
+    }
+    return longest_ms;
+}
+
 static void write_clone_and_instances(const struct cluster *c, const struct resource *original,
                                       struct sink *s)
 {
@@ -217,12 +267,14 @@ static void write_clone_and_instances(const struct cluster *c, const struct reso
     sink_kv_uint(s, "epoch", cluster_epoch(c));
     sink_kv_bool(s, "keeps_wal", true); /* The PostgreSQL driver of 0.5.0 reads it. */
     sink_kv_str(s, "floating", format_floating_ips(resource_promotion(original), &a));
+    sink_kv_uint(s, "budget_ms", longest_budget_beside(resource_promotion(original)));
     sink_str(s, "properties");
     sink_value(s, &properties);
     write_attributes(c, 0, original->name, s);
     sink_kv_array(s, "copies", set->member_count);
     for (unsigned i = 0; i < set->member_count; i++)
         write_clone_instance(c, clone_instance_in_member(original, set->members[i]), &a, s);
+    write_nodes_without_instance(c, original, s);
 }
 
 static void reply_with_agent_view(const struct request *r, const struct view *v)

@@ -44,7 +44,7 @@ bool resource_is_ocf_agent(const struct resource *r)
 
 bool resource_fences_old_primary(const struct resource *r)
 {
-    return r != NULL && name_equal(r->type, POSTGRESQL_TYPE);
+    return r != NULL && (name_equal(r->type, POSTGRESQL_TYPE) || name_equal(r->type, MIRROR_TYPE));
 }
 
 const struct resource *clone_definition_of(const struct resource *r)

@@ -1,0 +1,157 @@
+#include "resources/types/mirror/disk.h"
+
+#include <blkid.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/format/shell_quote.h"
+#include "resources/driver/disk_fencing/device_use.h"
+#include "resources/os/reservations/block.h"
+
+constexpr size_t MIB = 1 << 20;
+constexpr uint64_t SECTOR_BYTES = 512;
+constexpr uint64_t DISK_BYTES_MIN = 16 * MIB;
+
+/* Get the disk's directory in sysfs; null if the path leads to no block device. */
+static const char *find_disk(struct mirror *m)
+{
+    struct stat s;
+
+    return m->disk_path != nullptr && stat(m->disk_path, &s) == 0 && S_ISBLK(s.st_mode)
+               ? block_directory(s.st_rdev, &m->arena)
+               : nullptr;
+}
+
+void disk_gather_facts(struct mirror *m)
+{
+    const char *directory = find_disk(m);
+
+    m->bytes = directory != nullptr ? block_sectors(directory, &m->arena) * SECTOR_BYTES : 0;
+    m->facts.has_other_disk =
+        directory != nullptr && m->facts.device.disk >= DRBD_INCONSISTENT &&
+        access(mirror_text(m, "%s/holders/drbd%u", directory, m->minor), F_OK) != 0;
+}
+
+const char *disk_file_system_uuid(struct mirror *m)
+{
+    uint64_t id = m->record.id;
+
+    return mirror_text(m, "%08" PRIx64 "-%04" PRIx64 "-%04" PRIx64 "-8000-000000000000", id >> 32,
+                       (id >> 16) & 0xffff, id & 0xffff);
+}
+
+struct signature {
+    const char *type, *uuid; /* "": there is none. */
+};
+
+static const char *get_probed_value(blkid_probe probe, const char *name, struct arena *a)
+{
+    const char *value = "";
+
+    blkid_probe_lookup_value(probe, name, &value, nullptr);
+    return arena_strdup(a, value);
+}
+
+static bool read_signature(int fd, struct arena *a, struct signature *ret)
+{
+    blkid_probe probe = blkid_new_probe();
+    bool is_read = probe != nullptr && blkid_probe_set_device(probe, fd, 0, 0) == 0 &&
+                   blkid_probe_enable_partitions(probe, 1) == 0 && blkid_do_safeprobe(probe) != -1;
+
+    if (is_read) {
+        *ret = (struct signature){get_probed_value(probe, "TYPE", a),
+                                  get_probed_value(probe, "UUID", a)};
+        if (ret->type[0] == '\0' && blkid_probe_has_value(probe, "PTTYPE"))
+            ret->type = "a partition table";
+    }
+    blkid_free_probe(probe);
+    return is_read;
+}
+
+static bool mebibyte_is_zero(int fd, uint64_t at, struct arena *a)
+{
+    uint8_t *bytes = arena_alloc(a, MIB);
+
+    return pread(fd, bytes, MIB, (off_t)at) == (ssize_t)MIB && bytes[0] == 0 &&
+           memcmp(bytes, bytes + 1, MIB - 1) == 0;
+}
+
+/* DRBD's metadata is at the end of the disk. A disk that has grown while it was detached shows the
+ * file system instead. Metadata without an id is left over from an interrupted initialization. */
+static const char *classify_content(struct mirror *m, int fd, enum disk_content *ret)
+{
+    struct signature s;
+
+    if (!read_signature(fd, &m->arena, &s))
+        return "cannot be read";
+    bool has_metadata = strcmp(s.type, "drbd") == 0;
+
+    if (m->record.id != 0 && (has_metadata ? strtoull(s.uuid, nullptr, 16) == m->record.id
+                                           : strcmp(s.uuid, disk_file_system_uuid(m)) == 0)) {
+        *ret = CONTENT_MIRROR;
+        return nullptr;
+    }
+    if (has_metadata && s.uuid[0] != '\0')
+        return mirror_text(m, "belongs to another mirror or DRBD resource, with the id %s", s.uuid);
+    if (!has_metadata && s.type[0] != '\0')
+        return mirror_text(m, "is not blank: it contains %s", s.type);
+    if (m->bytes < DISK_BYTES_MIN || m->bytes < m->record.bytes)
+        return mirror_text(m, "is too small: it needs %" PRIu64 " bytes",
+                           m->record.bytes != 0 ? m->record.bytes : DISK_BYTES_MIN);
+    if (!mebibyte_is_zero(fd, 0, &m->arena) ||
+        (!has_metadata && !mebibyte_is_zero(fd, m->bytes - MIB, &m->arena)))
+        return "is not blank: its first or last MiB has data";
+    *ret = CONTENT_BLANK;
+    return nullptr;
+}
+
+static const char *find_obstacle(struct mirror *m, enum disk_content *ret)
+{
+    const char *directory = find_disk(m);
+
+    if (directory == nullptr)
+        return "is missing, or is no block device";
+    const char *use = describe_device_use(directory, &m->arena);
+
+    if (use != nullptr)
+        return mirror_text(m, "is in use: %s", use);
+    /* DRBD bypasses the page cache, which may therefore be stale. */
+    int error = device_drop_cache(m->disk_path);
+    int fd = error == 0 ? open(m->disk_path, O_RDONLY | O_CLOEXEC) : -1;
+
+    if (fd < 0)
+        return mirror_text(m, "cannot be opened: %s", strerror(error != 0 ? error : errno));
+    const char *obstacle = classify_content(m, fd, ret);
+
+    close(fd);
+    return obstacle;
+}
+
+const char *disk_inspect(struct mirror *m, enum disk_content *ret)
+{
+    *ret = CONTENT_UNUSABLE;
+    const char *obstacle = find_obstacle(m, ret);
+
+    if (obstacle == nullptr)
+        return nullptr;
+    return mirror_text(m, "the disk %s %s. Check it with `lsblk -f %s`, or give another one",
+                       m->disk_path, obstacle, shell_word(m->disk_path).text);
+}
+
+const char *disk_initialize(struct mirror *m)
+{
+    enum disk_content content;
+    const char *error = disk_inspect(m, &content);
+
+    if (error != nullptr || content != m->facts.content)
+        return error != nullptr ? error : "the disk has changed since it was inspected";
+    return mirror_run(m, "initializing the disk",
+                      "drbdmeta --force $1 v08 \"$3\" internal create-md\n"
+                      "drbdmeta --force $1 v08 \"$3\" internal write-dev-uuid $4",
+                      ARGUMENTS(m->disk_path, mirror_text(m, "%016" PRIx64, m->record.id)));
+}

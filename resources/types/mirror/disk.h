@@ -1,0 +1,19 @@
+/* The disk that Disks gives to this node. Blocks.
+ *
+ * Invariant: nothing here erases data. A disk is written only if it is blank, or if its metadata
+ * has this mirror's id. */
+#ifndef HOLDFAST_RESOURCES_MIRROR_DISK_H
+#define HOLDFAST_RESOURCES_MIRROR_DISK_H
+
+#include "resources/types/mirror/instance.h"
+
+/* Set `m->bytes`, and `has_other_disk` in the facts. This reads nothing from the disk. */
+void disk_gather_facts(struct mirror *m);
+/* Find out what the disk contains. Returns why, if that is CONTENT_UNUSABLE. */
+const char *disk_inspect(struct mirror *m, enum disk_content *ret);
+/* Write new metadata, after which DRBD fills the disk from the peer. */
+const char *disk_initialize(struct mirror *m);
+/* Get the UUID of the mirror's file system, which follows from the id. */
+const char *disk_file_system_uuid(struct mirror *m);
+
+#endif
