@@ -16,7 +16,7 @@ from paths import TOP
 
 IMAGE = (TOP / "build/storage-image").resolve()
 PACKAGES = ["udev", "open-iscsi", "multipath-tools", "dmsetup", "lvm2", "sg3-utils", "fdisk",
-            "drbd-utils", "nfs-kernel-server", "resource-agents", "psmisc"]
+            "drbd-utils", "nfs-kernel-server", "resource-agents", "psmisc", "wireguard-tools"]
 MODULES = ["virtio_pci", "virtio_net", "virtio_blk", "9pnet_virtio", "9p", "overlay",
            "crc32c_generic", "ext4"]
 
