@@ -168,7 +168,7 @@ class Writer(contextlib.ExitStack):
         return until(find, f"{node.name if node else 'a node'} acknowledges writes")
 
     def longest_pause(self, since=0):
-        """The longest time between two acknowledgements that ends after time.monotonic() `since`."""
+        """The longest gap between answers that ends after the monotonic time `since`."""
         times = [one.acknowledged for one in self.writes]
         return max(later - earlier for earlier, later in zip(times, times[1:]) if later > since)
 
