@@ -1,4 +1,5 @@
 /* Describes the type "Mirror". */
+#include "base/mirror_defaults.h"
 #include "resources/schema/describe.h"
 #include "resources/schema/given_mirror.h"
 
@@ -10,9 +11,9 @@ static const struct type_property properties[] = {
     TEXT("SeedNode", "", "node of the first promotion; empty: the first of Disks", NO_FILE),
     TEXT("Network", "", "subnet that carries the replication; empty: that of the cluster", NO_FILE),
     SWITCH("Encryption", 1, "replicate through WireGuard"),
-    NUMBER("Port", 7700, 65535, "port of the replication: UDP with Encryption, and else TCP",
-           .min = 1),
-    NUMBER("Minor", 100, 4095, "number of the device, /dev/drbdMINOR"),
+    NUMBER("Port", MIRROR_DEFAULT_PORT, 65535,
+           "port of the replication: UDP with Encryption, and else TCP", .min = 1),
+    NUMBER("Minor", MIRROR_DEFAULT_MINOR, 4095, "number of the device, /dev/drbdMINOR"),
     CHECKS,
 };
 

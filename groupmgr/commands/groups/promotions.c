@@ -1,5 +1,6 @@
 #include "groupmgr/commands/groups/promotions.h"
 
+#include "groupmgr/commands/groups/mirrors.h"
 #include "groupmgr/commands/groups/set_commands.h"
 #include "groupmgr/rules/providers.h"
 #include "groupmgr/rules/sets/scores.h"
@@ -7,6 +8,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/refuse.h"
 #include "groupmgr/state/resources/continuation.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/settings/property.h"
 
 /* ------------------------------------------------------------------ checks */
@@ -109,6 +111,8 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
         return promotion_start_check(r, reply);
     if (r->original != NULL) /* Any change of a clone instance is refused elsewhere. */
         return 0;
+    if (cmd->kind == COMMAND_RESOURCE_SET && resource_is_mirror(r))
+        return mirror_settings_check(resource_cluster(r), r, &cmd->settings.properties, reply);
     if (cmd->kind == COMMAND_RESOURCE_SET)
         return resource_is_promotion(r)
                    ? check_promotion_target_property(cmd, group_record(r->group),
@@ -121,18 +125,18 @@ static uint32_t promotion_command_check(const struct command *cmd, const struct 
     return cmd->kind == COMMAND_RESOURCE_DELETE ? check_nothing_is_promoted(r, reply) : 0;
 }
 
-/* Require Copies=all for a replicated PostgreSQL. With fewer, the set chooses the running clone
- * instances without regard to their data, and could stop the only up-to-date instance. */
-static uint32_t check_postgresql_clone_count(const struct group_record *g, uint32_t copies,
-                                             struct reply *reply)
+/* Require Copies=all for a replicated PostgreSQL or a mirror. With fewer, the set chooses the
+ * running clone instances without regard to their data, and could stop the only up-to-date
+ * instance. */
+static uint32_t check_replica_count(const struct group_record *g, const char *type, uint32_t copies,
+                                    struct reply *reply)
 {
     if (g == NULL || !group_is_set(&g->group) || copies == COPIES_ALL)
         return 0;
-    return refuse(
-        reply, ERROR_INVALID_PARAMETER,
-        "a replicated PostgreSQL needs Copies=all: choose the nodes of %s by its possible "
-        "owners",
-        g->group.name);
+    return refuse(reply, ERROR_INVALID_PARAMETER,
+                  "a %s needs Copies=all: choose the nodes of %s by its possible owners",
+                  name_equal(type, MIRROR_TYPE) ? "mirror" : "replicated PostgreSQL",
+                  g->group.name);
 }
 
 static uint32_t promotion_create_check(const struct cluster *c, const struct command *cmd,
@@ -143,7 +147,13 @@ static uint32_t promotion_create_check(const struct cluster *c, const struct com
     if (g == NULL || cmd->settings.type == NULL || find_resource_by_name(c, cmd->name) != NULL)
         return 0;
     if (name_equal(cmd->settings.type, POSTGRESQL_TYPE))
-        return check_postgresql_clone_count(g, g->group.copies, reply);
+        return check_replica_count(g, POSTGRESQL_TYPE, g->group.copies, reply);
+    if (name_equal(cmd->settings.type, MIRROR_TYPE)) {
+        uint32_t code = check_replica_count(g, MIRROR_TYPE, g->group.copies, reply);
+
+        return code != 0 ? code
+                         : mirror_settings_check(c, nullptr, &cmd->settings.properties, reply);
+    }
     return name_equal(cmd->settings.type, PROMOTION_TYPE)
                ? check_promotion_target_property(cmd, g, NULL, reply)
                : 0;
@@ -163,8 +173,9 @@ uint32_t check_command_against_promotions(const struct cluster *c, const struct 
         g = find_group_by_name(c, cmd->name);
         for (unsigned i = 0; g != NULL && code == 0 && i < g->group.resource_count; i++)
             if (resource_fences_old_primary(g->group.resources[i]))
-                code = check_postgresql_clone_count(
-                    g, clone_count_from_properties(c, &cmd->settings.properties, g->group.copies),
+                code = check_replica_count(
+                    g, g->group.resources[i]->type,
+                    clone_count_from_properties(c, &cmd->settings.properties, g->group.copies),
                     reply);
         return code;
     case COMMAND_GROUP_ONLINE:

@@ -9,6 +9,7 @@
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/record.h"
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/sets.h"
 #include "groupmgr/state/settings/changed.h"
@@ -69,8 +70,9 @@ uint32_t apply_resource_rename(struct cluster *c, const struct command *cmd, str
         return code;
     if (resource_fences_old_primary(&r->resource))
         return refuse(reply, ERROR_NOT_SUPPORTED,
-                      "%s cannot be renamed: its record and its data directory go by its name",
-                      r->resource.name);
+                      "%s cannot be renamed: its record and its %s go by its name",
+                      r->resource.name,
+                      resource_is_mirror(&r->resource) ? "attributes" : "data directory");
     if (resource_runs(r))
         return refuse(reply, ERROR_RESOURCE_ONLINE, "%s: take it offline first", r->resource.name);
     if (refuse_if_locked(find_lock_blocking_rename(&r->resource), reply) != 0)

@@ -78,7 +78,8 @@ const char *why_cannot_run_without_lease(const struct group *g, const char *type
         return "without Copies=all, another node would start the resource meanwhile";
     if (type_is_storage(type))
         return "a node without quorum must not write to shared storage";
-    if (name_equal(type, PROMOTION_TYPE) || name_equal(type, POSTGRESQL_TYPE))
+    if (name_equal(type, PROMOTION_TYPE) || name_equal(type, POSTGRESQL_TYPE) ||
+        name_equal(type, MIRROR_TYPE))
         return "a primary must stop before another is promoted";
     for (unsigned i = 0; i < g->resource_count; i++)
         if (resource_promotion(g->resources[i]) != NULL)

@@ -5,6 +5,7 @@
 #include "base/mount_options.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/disk_state.h"
+#include "groupmgr/state/resources/mirror.h"
 
 bool resource_has_disk(const struct resource *r)
 {
@@ -33,6 +34,8 @@ enum disk_fencing resource_disk_fencing_mode(const struct resource *r)
     if (!resource_has_disk(r))
         return DISK_FENCING_NONE;
     disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
+    if (fencing == DISK_FENCING_AUTO && !disk_may_be_reserved(r) && resource_is_on_mirror(r))
+        return DISK_FENCING_NONE;
     /* A disk that may have a SCSI reservation keeps using it, even if DiskFencing was changed. */
     return fencing != DISK_FENCING_AUTO && disk_may_be_reserved(r) ? DISK_FENCING_RESERVATION
                                                                    : fencing;
@@ -63,7 +66,8 @@ enum disk_guard disk_protection_at_next_start(const struct resource *r)
         [DISK_FENCING_WAIT] = DISK_GUARD_WAIT,
     };
 
-    if (!disk_needs_protection(r))
+    if (!disk_needs_protection(r) ||
+        (resource_disk_fencing_mode(r) == DISK_FENCING_NONE && resource_is_on_mirror(r)))
         return DISK_GUARD_UNNEEDED;
     return resource_must_reserve_disk(r) ? DISK_GUARD_RESERVATION
                                          : guards[resource_disk_fencing_mode(r)];

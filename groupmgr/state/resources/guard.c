@@ -5,24 +5,39 @@
 #include "base/mount_options.h"
 #include "groupmgr/state/predicates.h"
 #include "groupmgr/state/resources/disk_fencing.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/resources/sets.h"
 
 constexpr unsigned PROVIDERS_SEEN_MAX = 200;
 
-bool resource_has_provider_that(const struct resource *r, bool (*matches)(const struct resource *))
+bool resource_has_provider_with(const struct resource *r,
+                                bool (*matches)(const struct resource *, const void *data),
+                                const void *data)
 {
     const struct resource *seen[PROVIDERS_SEEN_MAX];
 
     seen[0] = r;
     for (unsigned next = 0, count = 1; next < count; next++) {
         for (unsigned i = 0; i < seen[next]->provider_count && count < PROVIDERS_SEEN_MAX; i++) {
-            if (matches(seen[next]->providers[i]))
+            if (matches(seen[next]->providers[i], data))
                 return true;
             seen[count++] = seen[next]->providers[i];
         }
     }
     return false;
+}
+
+static bool call_predicate(const struct resource *r, const void *data)
+{
+    bool (*const *matches)(const struct resource *) = data;
+
+    return (*matches)(r);
+}
+
+bool resource_has_provider_that(const struct resource *r, bool (*matches)(const struct resource *))
+{
+    return resource_has_provider_with(r, call_predicate, &matches);
 }
 
 bool resource_promotes_drbd(const struct resource *r)
@@ -35,7 +50,7 @@ bool resource_promotes_drbd(const struct resource *r)
 /* A service that is left over on a lost node cannot harm storage that has a guard of its own. */
 static bool guards_its_storage(const struct resource *r)
 {
-    return resource_promotes_drbd(r) ||
+    return resource_promotes_drbd(r) || resource_promotes_mirror(r) ||
            (resource_has_disk(r) && mount_needs_disk_fencing(resource_text_property(r, "Type"),
                                                              resource_text_property(r, "Options")));
 }

@@ -35,6 +35,9 @@ enum disk_fencing service_fencing_for_start(const struct resource *r);
 
 /* Return whether `r` depends on a resource that `matches`, directly or not. */
 bool resource_has_provider_that(const struct resource *r, bool (*matches)(const struct resource *));
+bool resource_has_provider_with(const struct resource *r,
+                                bool (*matches)(const struct resource *, const void *data),
+                                const void *data);
 bool resource_promotes_drbd(const struct resource *r);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "groupmgr/state/refuse.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/resources/promotion.h"
 #include "groupmgr/state/settings/common_property.h"
 
@@ -190,6 +191,8 @@ static bool is_followed(const struct resource *r, const char *name)
                                                "HangTimeout",       "ReplicationOptions",
                                                "AsynchronousNodes", "StatusAddress"};
 
+    if (resource_is_mirror(r))
+        return name_is_in_list(name, "Disks Seed SeedNode Network Encryption Port");
     for (size_t i = 0; i < sizeof of_databases / sizeof of_databases[0]; i++)
         if (name_equal(name, of_databases[i]))
             return resource_fences_old_primary(r);

@@ -12,6 +12,8 @@ enum { NAMED_MAX = 4 }; /* Most nodes or reasons that one sentence lists. */
 
 static const char *explain_disk_protection_choice(const struct disk_verdict *d, struct arena *a)
 {
+    if (d->is_mirrored)
+        return nullptr;
     if (!resource_has_disk(d->resource) && d->guard == DISK_GUARD_UNKNOWN)
         return "agents reserve no disk";
     if (!resource_has_disk(d->resource) && d->setting == DISK_FENCING_WAIT)
@@ -38,6 +40,8 @@ static const char *describe_effect_of_node_loss(const struct disk_verdict *d, st
     case LOSS_STAYS:
         return "stays down, because it has no other possible owner";
     case LOSS_FAILS_OVER:
+        if (d->is_mirrored)
+            return "fails over to a copy that is in sync, and the lost node can complete no write";
         return d->guard == DISK_GUARD_RESERVATION
                    ? "fails over, and the disk refuses that node's writes"
                    : "fails over once the watchdog has had time to reset that node";
@@ -256,7 +260,8 @@ static const char *format_disk_protection_title(const struct disk_case *k, struc
         return arena_printf(a, "The guard of %s on %s is not known yet", name, nodes);
     if (d->guard == DISK_GUARD_NONE)
         return arena_printf(a, "%s %s unguarded on %s", name, is, nodes);
-    return arena_printf(a, "On %s, %s %s guarded %s", nodes, name, is, means[d->guard]);
+    return arena_printf(a, "On %s, %s %s guarded %s", nodes, name, is,
+                        d->is_mirrored ? "by its mirror" : means[d->guard]);
 }
 
 static const char *make_sentence_from_clause(const char *clause, struct arena *a)
@@ -294,8 +299,13 @@ static void write_disk_protection_case(const struct disk_case *k, struct arena *
     for (unsigned i = 0; i < k->count; i++)
         sink_str(s, k->nodes[i]);
     sink_kv_bool(s, "predicted", d->predicted);
-    sink_kv_str(s, "setting", disk_fencing_name(d->setting));
-    sink_kv_str(s, "guard", d->guard != DISK_GUARD_UNKNOWN ? disk_guard_name(d->guard) : NULL);
+    sink_kv_str(
+        s, "setting",
+        disk_fencing_name(d->is_mirrored ? service_fencing_setting(d->resource) : d->setting));
+    sink_kv_str(s, "guard",
+                d->is_mirrored                   ? "mirror"
+                : d->guard != DISK_GUARD_UNKNOWN ? disk_guard_name(d->guard)
+                                                 : NULL);
     sink_kv_str(s, "after_loss", losses[d->loss].name);
     sink_kv_str(s, "mark", d->differs_from != NULL ? "warning" : losses[d->loss].mark);
     sink_kv_str(s, "reason", w.reason);
@@ -345,7 +355,8 @@ void view_disk_protection(const struct cluster *c, const struct check_results *p
         const struct disk_verdict d = assess_disk_protection_on_node(&hosts, r, i);
         unsigned k = 0;
 
-        if ((only != NULL && d.node != only) || d.guard == DISK_GUARD_UNNEEDED ||
+        if ((only != NULL && d.node != only) ||
+            (d.guard == DISK_GUARD_UNNEEDED && !d.is_mirrored) ||
             (d.predicted && (d.node->state == NODE_DOWN || !resource_possible_on(r, d.node->id))))
             continue;
         while (k < count && !disk_protections_are_alike(&cases[k].verdict, &d))

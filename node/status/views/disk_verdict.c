@@ -4,6 +4,7 @@
 
 #include "groupmgr/state/resources/alternatives.h"
 #include "groupmgr/state/resources/guard.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "node/services/disk_settings.h"
 
 /* How many disks of a group are searched for one that must wait for fencing, and so delays the
@@ -74,8 +75,12 @@ static bool find_current_disk_protection(struct disk_verdict *d)
         return false;
     d->setting = r->disk.fencing;
     d->guard = is_lost ? DISK_GUARD_WAIT : current_disk_protection(r);
-    if (!is_lost && d->setting == DISK_FENCING_NONE)
-        d->guard = resource_writes_shared_storage(r, true) ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
+    if (!is_lost && d->setting == DISK_FENCING_NONE) {
+        bool writes = resource_writes_shared_storage(r, true);
+
+        d->is_mirrored = writes && r->disk.presumed == DISK_GUARD_UNNEEDED;
+        d->guard = writes && !d->is_mirrored ? DISK_GUARD_NONE : DISK_GUARD_UNNEEDED;
+    }
     apply_driver_protection_report(d, r->disk.guard, r->disk.flags, r->disk.reason);
     if (d->guard == DISK_GUARD_WAIT && d->setting != DISK_FENCING_WAIT &&
         r->disk.guard != DISK_GUARD_WAIT)
@@ -98,7 +103,11 @@ static void predict_next_disk_protection(const struct disk_hosts *hosts, struct 
     d->predicted = true;
     d->setting = order.fencing;
     d->guard = order.must_reserve ? DISK_GUARD_RESERVATION : guards[order.fencing];
-    if (!resource_writes_shared_storage(d->resource, false))
+    bool writes = resource_writes_shared_storage(d->resource, false);
+
+    d->is_mirrored =
+        writes && order.fencing == DISK_FENCING_NONE && resource_is_on_mirror(d->resource);
+    if (!writes || d->is_mirrored)
         d->guard = DISK_GUARD_UNNEEDED;
     if (said == NULL || said->prediction.setting != order.fencing ||
         d->guard == DISK_GUARD_UNNEEDED)

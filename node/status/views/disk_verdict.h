@@ -36,6 +36,7 @@ struct disk_verdict {
     enum disk_fencing setting;
     enum disk_guard guard;
     enum after_loss loss;
+    bool is_mirrored;   /* A mirror is the guard, so `guard` is UNNEEDED. */
     bool predicted;     /* Describes the next start on `node`, not a running resource. */
     bool in_guest;      /* `node` is known to be a virtual machine. */
     bool forgets;       /* The storage target loses reservations when it restarts. */

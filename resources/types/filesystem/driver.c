@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "resources/driver/claim.h"
 #include "resources/driver/disk_fencing/duplicate_labels.h"
 #include "resources/driver/disk_fencing/holder_check.h"
@@ -124,6 +125,14 @@ static enum driver_outcome filesystem_resume(struct driver *d)
     return outcome == DRIVER_DONE ? await_reservation_confirmed(d, hold.mount.device) : outcome;
 }
 
+/* The cluster overrules DiskFencing with `none` only for a file system on a mirror. */
+static bool is_guarded_by_mirror(struct driver *d)
+{
+    return d->disk.fencing == DISK_FENCING_NONE &&
+           name_equal(driver_text(d, "DiskFencing"), "auto") &&
+           text_starts_with(driver_text(d, "Device"), "/dev/drbd");
+}
+
 /* Report whether the mount may be suspended. Even one that needs no disk fencing may write: a bind
  * mount of a network file system, or an adopted mount that is writable despite "ro". */
 static void report_mount_suspendable(struct driver *d)
@@ -133,8 +142,10 @@ static void report_mount_suspendable(struct driver *d)
 
     if (mount_table_read(AT_FDCWD, "/proc/self/mountinfo", &d->call, &mounts))
         made = mount_table_find(&mounts, &hold);
-    if (made == NULL || mount_is_shared_storage(made) ||
-        (d->guard == DISK_GUARD_UNNEEDED && hold.mount.device != 0 && !made->read_only))
+    if (is_guarded_by_mirror(d))
+        driver_report_suspendable(SUSPEND_BY_DEFAULT, nullptr);
+    else if (made == NULL || mount_is_shared_storage(made) ||
+             (d->guard == DISK_GUARD_UNNEEDED && hold.mount.device != 0 && !made->read_only))
         driver_report_suspendable(
             SUSPEND_NEVER, "the file system is writable, and no reservation protects its disk");
     else
