@@ -1,6 +1,7 @@
 #include "clients/common/copy_scores.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "clients/common/answers.h"
@@ -19,7 +20,11 @@ static bool instance_is_unpromoted(const struct value *copy)
 
 bool clone_lacks_promotion_score(const struct value *copy)
 {
-    return instance_is_unpromoted(copy) && clone_promotion_score(copy) < 0;
+    /* Only a mirror reports a state. Its copy may have a score before it has met the other. */
+    const char *state = value_text(value_get(copy, "replication"), "state");
+
+    return instance_is_unpromoted(copy) &&
+           (clone_promotion_score(copy) < 0 || (state[0] != '\0' && strcmp(state, "in-sync") != 0));
 }
 
 static bool are_instances_of_same_clone(const char *first, const char *second)

@@ -90,7 +90,11 @@ static bool check_instance_is_promotable(struct roll *r, const struct value *cop
     if (!clone_lacks_promotion_score(copy) ||
         (other_instance_scores_higher(&r->resources, copy) && value_is_true(copy, "replicates")))
         return true;
-    const char *rest = arena_printf(&r->poll, "could not be promoted: its score is %s", score);
+    const char *rest =
+        value_get(value_get(copy, "replication"), "state") != nullptr
+            ? arena_printf(&r->poll, "could not take over (%s)",
+                           value_text(copy, "replication_text"))
+            : arena_printf(&r->poll, "could not be promoted: its score is %s", score);
     return block_unless_ignored(r, make_blocker(r, "copy-behind", "copy", copy, rest));
 }
 

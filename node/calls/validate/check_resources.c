@@ -127,9 +127,10 @@ static void check_promotion_score(struct inspection *in, const struct resource *
                             "Check its replication. `holdfast resource show %s` lists the scores.",
                             shell_operand(resource_promotion(r)->name).text)};
 
-    findings_add(&in->findings, f,
-                 "Instance %s is not promotable now: its agent does not rate its data as current.",
-                 r->name);
+    findings_add(&in->findings, f, "Instance %s is not promotable now: %s.", r->name,
+                 mirror_copy_lacks_sync(inspection_get_cluster_state(in), r)
+                     ? "the mirror is not in sync"
+                     : "its agent does not rate its data as current");
 }
 
 static void check_resource_ports_are_free(struct inspection *in, const struct resource *r,

@@ -13,6 +13,7 @@
 #include "groupmgr/state/resources/locks.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/status/views/locks.h"
+#include "node/status/views/view_role.h"
 
 enum { NODES_SHOWN_MAX = 4 };
 
@@ -48,7 +49,7 @@ const char *explain_wait_for_data(const struct cluster *c, const struct group *g
     const struct data_pin pin = group_awaited_data(c, g);
 
     if (pin.resource == nullptr)
-        return nullptr;
+        return explain_wait_for_mirror(c, g, a);
     return arena_printf(
         a, "%s waits for %s%s, whose own disk has %s; to start without that data, run %s", g->name,
         pin.is_lost ? "the former node " : "", pin.node, pin.path,

@@ -10,6 +10,7 @@
 #include "node/status/views/disk_verdict.h"
 #include "node/status/views/quorum.h"
 #include "node/status/views/view_pair.h"
+#include "node/status/views/view_role.h"
 #include "node/status/warnings/reservations.h"
 
 constexpr unsigned NAMED_MAX = 3; /* Most names that one clause lists. */
@@ -152,6 +153,16 @@ static void gather_disk_risks(const struct view *v, const struct group *g, struc
     }
 }
 
+/* A copy keeps its score until it is marked, so the forecast may not show a broken mirror yet. */
+static bool runs_on_mirror_without_sync(const struct cluster *c, const struct group *g)
+{
+    for (unsigned i = 0; i < g->resource_count; i++)
+        if (g->resources[i]->state == RESOURCE_ONLINE &&
+            mirror_copy_lacks_sync(c, promotion_target_instance(g->resources[i])))
+            return true;
+    return false;
+}
+
 /* A failover forecast assumes that starts succeed, so list the groups that already fail. */
 static void gather_unhealthy_groups(const struct view *v, struct risks *all)
 {
@@ -163,6 +174,7 @@ static void gather_unhealthy_groups(const struct view *v, struct risks *all)
         enum sign sign = get_group_status_badge(v, g, true, &all->arena).sign;
 
         if (g->state != GROUP_FAILED && sign != SIGN_CRITICAL &&
+            !runs_on_mirror_without_sync(v->cluster, g) &&
             (sign == SIGN_OFF ||
              !crash_loop_of_group(&loops, g, cluster_now_ms(v->cluster), &loop)))
             continue;

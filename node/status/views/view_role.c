@@ -9,6 +9,8 @@
 #include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/record.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/resources/sets.h"
 
 static bool resource_is_promotable_instance(const struct resource *r)
@@ -47,17 +49,87 @@ bool instance_has_replication_status(const struct cluster *c, const struct resou
     return find_replication_status_field(c, r, "role")[0] != '\0';
 }
 
-static const char *get_reported_replication_role(const struct cluster *c, const struct resource *r,
-                                                 struct arena *a)
+static const char *get_reported_word(const struct cluster *c, const struct resource *r,
+                                     const char *key, struct arena *a)
 {
-    return arena_strndup(a, find_replication_status_field(c, r, "role"),
-                         strcspn(find_replication_status_field(c, r, "role"), " "));
+    const char *field = find_replication_status_field(c, r, key);
+
+    return arena_strndup(a, field, strcspn(field, " "));
+}
+
+static bool mirror_state_is_among(const struct cluster *c, const struct resource *r,
+                                  const char *states)
+{
+    [[gnu::cleanup(arena_release)]] struct arena a = {};
+
+    return name_is_in_list(get_reported_word(c, r, "state", &a), states);
+}
+
+/* The first promotion copies the data to both disks at once. */
+bool mirror_copy_lacks_sync(const struct cluster *c, const struct resource *r)
+{
+    return resource_is_mirror(r) && !mirror_state_is_among(c, r, "in-sync copying");
+}
+
+static const char *describe_mirror_copy(const struct cluster *c, const struct resource *r,
+                                        struct arena *a)
+{
+    char *state = arena_strdup(a, get_reported_word(c, r, "state", a));
+
+    for (char *dash = state; (dash = strchr(dash, '-')) != nullptr;)
+        *dash = ' ';
+    const char *text = arena_printf(a, "%s, %s", get_reported_word(c, r, "role", a), state);
+
+    if (find_replication_status_field(c, r, "progress")[0] != '\0')
+        text = arena_printf(a, "%s %" PRId64 "%%", text,
+                            get_replication_status_number(c, r, "progress"));
+    return standby_can_be_promoted(r) ? arena_printf(a, "%s, can take over", text) : text;
+}
+
+/* Get the running copy that would lose the least in a forced promotion; null if none needs one. */
+static const struct resource *find_copy_to_force(const struct cluster *c,
+                                                 const struct resource *mirror)
+{
+    const struct resource *best = nullptr;
+
+    for (unsigned i = 0; i < mirror->group->member_count; i++) {
+        const struct resource *copy = clone_instance_in_member(mirror, mirror->group->members[i]);
+
+        if (mirror_state_is_among(c, copy, "in-sync copying syncing alone"))
+            return nullptr;
+        if (mirror_state_is_among(c, copy,
+                                  best == nullptr ? "waiting outdated diverged" : "waiting"))
+            best = copy;
+    }
+    return best;
+}
+
+const char *explain_wait_for_mirror(const struct cluster *c, const struct group *g, struct arena *a)
+{
+    for (unsigned i = 0; i < g->resource_count && g->persistent_online; i++) {
+        const struct resource *mirror = resource_promoted_by(g->resources[i]);
+        const struct resource *copy =
+            resource_is_mirror(mirror) ? find_copy_to_force(c, mirror) : nullptr;
+
+        if (copy == nullptr)
+            continue;
+        const char *node = cluster_node_name(c, copy->group->owner);
+
+        return arena_printf(
+            a,
+            "%s waits for the other copy of %s, since the one on %s may lack writes. If they are "
+            "permanently lost, run `holdfast attribute set %s yes --node %s`",
+            g->name, mirror->name, node,
+            shell_operand(arena_printf(a, CONSENT_PREFIX "%s", mirror->name)).text,
+            shell_word(node).text);
+    }
+    return nullptr;
 }
 
 const char *replication_text(const struct cluster *c, const struct resource *r, struct arena *a)
 {
     const char *readiness = standby_can_be_promoted(r) ? "can take over" : "cannot take over";
-    const char *role = get_reported_replication_role(c, r, a), *text = role;
+    const char *role = get_reported_word(c, r, "role", a), *text = role;
     int64_t timeline = get_replication_status_number(c, r, "timeline");
     int64_t lag = get_replication_status_number(c, r, "lag_bytes"), mib = lag >> 20;
 
@@ -65,6 +137,8 @@ const char *replication_text(const struct cluster *c, const struct resource *r, 
         return "cannot be stopped";
     if (role[0] == '\0')
         return copy_is_standby(r) ? readiness : NULL;
+    if (resource_is_mirror(r))
+        return describe_mirror_copy(c, r, a);
     if (strcmp(role, "cloning") == 0)
         text = arena_printf(a, "cloning %" PRId64 "%%",
                             get_replication_status_number(c, r, "progress"));
@@ -95,7 +169,8 @@ bool standby_can_be_promoted(const struct resource *r)
     int64_t score;
 
     return copy_is_standby(r) && !node_data_is_outdated(r->original, r->group->owner) &&
-           promotion_score(r->original, r->group->owner, &score) && score >= 0;
+           promotion_score(r->original, r->group->owner, &score) && score >= 0 &&
+           !mirror_copy_lacks_sync(resource_cluster(r), r);
 }
 
 unsigned count_other_promotable_instances(const struct resource *copy)
@@ -203,7 +278,9 @@ static void write_instance_role_fields(const struct cluster *c, const struct res
                 r->state == RESOURCE_FAILED ? "failed" : replication_text(c, r, &a));
     sink_kv_map_begin(s, "replication");
     if (instance_has_replication_status(c, r)) {
-        sink_kv_str(s, "role", get_reported_replication_role(c, r, &a));
+        sink_kv_str(s, "role", get_reported_word(c, r, "role", &a));
+        if (resource_is_mirror(r))
+            sink_kv_str(s, "state", get_reported_word(c, r, "state", &a));
         for (unsigned i = 0; i < COUNT(keys); i++)
             sink_kv_int(s, keys[i], get_replication_status_number(c, r, keys[i]));
     }

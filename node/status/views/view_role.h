@@ -20,6 +20,11 @@ bool standby_can_be_promoted(const struct resource *r);
 bool standby_replicates(const struct cluster *c, const struct resource *r);
 /* Return whether the standby replicates, and the operator has chosen that it never takes over. */
 bool standby_is_distant(const struct cluster *c, const struct resource *r);
+/* Return whether `r` is a copy of a mirror that is not known to be equal to the other one. */
+bool mirror_copy_lacks_sync(const struct cluster *c, const struct resource *r);
+/* Explain that `g` waits for a copy of its mirror, and the way out; null: it does not. */
+const char *explain_wait_for_mirror(const struct cluster *c, const struct group *g,
+                                    struct arena *a);
 /* Count the other instances of the same resource that are promoted, or could be promoted. */
 unsigned count_other_promotable_instances(const struct resource *copy);
 /* Get a primary that the group `g` has promoted, and whose commits wait for a standby; or NULL. */

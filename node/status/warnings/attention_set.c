@@ -2,6 +2,7 @@
  * state, or have replication problems. */
 #include "base/format/shell_quote.h"
 #include "groupmgr/state/placement/attributes.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/resources/set_state.h"
 #include "node/status/views/badge.h"
 #include "node/status/views/parts.h"
@@ -116,13 +117,29 @@ static bool promotion_score_is_overdue(const struct finder *f, const struct reso
            f->facts->now_ms >= copy->since_ms + grace_ms;
 }
 
+/* A mirror is reported once: by its standby, or by its primary if no standby runs. */
+static bool mirror_sync_is_overdue(const struct finder *f, const struct resource *copy)
+{
+    if (!mirror_copy_lacks_sync(f->facts->cluster, copy) ||
+        !instance_has_replication_status(f->facts->cluster, copy) ||
+        f->facts->now_ms < copy->since_ms + GRACE_MS)
+        return false;
+    const struct group *set = copy->group->set;
+
+    for (unsigned i = 0; instance_is_promoted(copy) && i < set->member_count; i++)
+        if (copy_is_standby(clone_instance_in_member(copy->original, set->members[i])))
+            return false;
+    return true;
+}
+
 static const struct resource *find_standby_without_score(const struct finder *f,
                                                          const struct group *g)
 {
     for (unsigned i = 0; i < g->resource_count; i++)
-        if (copy_is_standby(g->resources[i]) && !standby_can_be_promoted(g->resources[i]) &&
-            !standby_is_distant(f->facts->cluster, g->resources[i]) &&
-            promotion_score_is_overdue(f, g->resources[i]))
+        if (mirror_sync_is_overdue(f, g->resources[i]) ||
+            (copy_is_standby(g->resources[i]) && !standby_can_be_promoted(g->resources[i]) &&
+             !standby_is_distant(f->facts->cluster, g->resources[i]) &&
+             promotion_score_is_overdue(f, g->resources[i])))
             return g->resources[i];
     return NULL;
 }
@@ -139,6 +156,11 @@ static void describe_no_promotion_score(const struct finder *f, const struct fol
     const struct resource *copy = find_standby_without_score(f, fold->oldest.group);
     bool is_last = count_other_promotable_instances(copy) < 2;
 
+    if (mirror_copy_lacks_sync(f->facts->cluster, copy)) {
+        item->title = arena_printf(f->a, "%s is not in sync", copy->name);
+        describe_replication_problem(f, fold, copy, "is not in sync", item);
+        return;
+    }
     if (is_last)
         item->severity = SEVERITY_CRITICAL;
     else if (standby_replicates(f->facts->cluster, copy))
