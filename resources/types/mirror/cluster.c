@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/copy_report.h"
+#include "base/digest.h"
 #include "base/password.h"
 #include "base/text.h"
 #include "resources/driver/copy_view.h"
@@ -44,7 +45,35 @@ static struct mirror_record parse_record(struct mirror *m, const char *text)
     return (struct mirror_record){.id = strtoull(get_field(m, text, "id"), nullptr, 16),
                                   .epoch = strtoull(get_field(m, text, "epoch"), nullptr, 10),
                                   .bytes = strtoull(get_field(m, text, "bytes"), nullptr, 10),
-                                  .is_seeding = strcmp(get_field(m, text, "seeding"), "1") == 0};
+                                  .is_seeding = strcmp(get_field(m, text, "seeding"), "1") == 0,
+                                  .nodes = {strtoull(get_field(m, text, "first"), nullptr, 16),
+                                            strtoull(get_field(m, text, "second"), nullptr, 16)}};
+}
+
+static uint64_t digest_node(struct mirror *m, const char *node)
+{
+    char *lower = arena_strdup(&m->arena, node);
+
+    for (char *c = lower; *c != '\0'; c++)
+        *c = (char)ascii_lower(*c);
+    return digest_bytes(lower, strlen(lower));
+}
+
+static void name_present_nodes(struct mirror *m, struct mirror_record *record)
+{
+    uint64_t own = digest_node(m, m->d->node), peer = digest_node(m, m->peer);
+
+    record->nodes[0] = MIN(own, peer);
+    record->nodes[1] = MAX(own, peer);
+}
+
+static enum drbd_mark read_mark(struct mirror *m, const struct value *owner, const char *node)
+{
+    enum drbd_mark mark = drbd_parse_mark(get_attribute(m, owner, OUTDATED_PREFIX));
+    const uint64_t *nodes = m->record.nodes, digest = digest_node(m, node);
+    bool is_followed = nodes[0] == 0 || nodes[0] == digest || nodes[1] == digest;
+
+    return mark == MARK_NONE && !is_followed ? MARK_BEHIND : mark;
 }
 
 static const struct value *find_node(const struct mirror *m, const char *list, const char *node)
@@ -92,8 +121,7 @@ static void read_peer(struct mirror *m, struct mirror_view *v)
 
     m->peer_key = get_field(m, report, "key");
     m->peer_bytes = strtoull(get_field(m, report, "bytes"), nullptr, 10);
-    v->peer_mark = drbd_parse_mark(
-        get_attribute(m, m->peer_copy != nullptr ? m->peer_copy : m->view, OUTDATED_PREFIX));
+    v->peer_mark = read_mark(m, m->peer_copy != nullptr ? m->peer_copy : m->view, m->peer);
     v->peer_runs = report[0] != '\0';
     v->peer_may_be_primary = value_is_true(m->peer_copy, "promoted") ||
                              strcmp(get_field(m, report, "role"), "primary") == 0;
@@ -141,7 +169,7 @@ void cluster_read_view(struct mirror *m)
     v->is_seed = is_seed_node(m);
     v->marks_are_current = v->has_record && m->record.epoch == value_number(m->view, "epoch");
     v->has_secret = m->secret[0] != '\0';
-    v->mark = drbd_parse_mark(get_attribute(m, m->own_copy, OUTDATED_PREFIX));
+    v->mark = read_mark(m, m->own_copy, m->d->node);
     v->accepts_loss = get_attribute(m, m->own_copy, CONSENT_PREFIX)[0] != '\0';
     v->discards = get_attribute(m, m->own_copy, DISCARD_PREFIX)[0] != '\0';
     read_peer(m, v);
@@ -171,9 +199,11 @@ static const char *write_attribute(struct mirror *m, struct copy_attribute attri
 const char *cluster_write_record(struct mirror *m, struct mirror_record record)
 {
     return write_attribute(m, (struct copy_attribute){.prefix = RECORD_PREFIX},
-                           mirror_text(m, "id=%" PRIx64 " epoch=%" PRIu64 " bytes=%" PRIu64 "%s",
-                                       record.id, record.epoch, record.bytes,
-                                       record.is_seeding ? " seeding=1" : ""));
+                           mirror_text(m,
+                                       "id=%" PRIx64 " epoch=%" PRIu64 " bytes=%" PRIu64
+                                       " first=%" PRIx64 " second=%" PRIx64 "%s",
+                                       record.id, record.epoch, record.bytes, record.nodes[0],
+                                       record.nodes[1], record.is_seeding ? " seeding=1" : ""));
 }
 
 const char *cluster_create_record(struct mirror *m)
@@ -183,6 +213,7 @@ const char *cluster_create_record(struct mirror *m)
                                    .is_seeding = true};
     const char *error = cluster_write_own_mark(m, MARK_NONE);
 
+    name_present_nodes(m, &record);
     if (error == nullptr)
         error = cluster_write_peer_mark(m, MARK_NONE);
     if (error == nullptr && getentropy(&record.id, sizeof record.id) != 0)
@@ -195,6 +226,14 @@ const char *cluster_renew_record(struct mirror *m)
     struct mirror_record record = m->record;
 
     record.epoch = value_number(m->view, "epoch");
+    return cluster_write_record(m, record);
+}
+
+const char *cluster_void_marks(struct mirror *m)
+{
+    struct mirror_record record = m->record;
+
+    record.epoch = UINT64_MAX;
     return cluster_write_record(m, record);
 }
 
@@ -225,7 +264,11 @@ const char *cluster_write_own_mark(struct mirror *m, enum drbd_mark mark)
 
 const char *cluster_write_peer_mark(struct mirror *m, enum drbd_mark mark)
 {
-    return write_mark(m, m->peer_copy, mark);
+    const char *error = write_mark(m, m->peer_copy, mark);
+    struct mirror_record record = m->record;
+
+    name_present_nodes(m, &record);
+    return error != nullptr || record.id == 0 ? error : cluster_write_record(m, record);
 }
 
 const char *cluster_delete_consent(struct mirror *m, const char *prefix)

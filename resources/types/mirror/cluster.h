@@ -26,6 +26,8 @@ const char *cluster_write_record(struct mirror *m, struct mirror_record record);
 const char *cluster_create_record(struct mirror *m);
 /* Record that the marks are valid in the cluster's present epoch. */
 const char *cluster_renew_record(struct mirror *m);
+/* Record that the marks are valid in no epoch. */
+const char *cluster_void_marks(struct mirror *m);
 const char *cluster_create_secret(struct mirror *m);
 
 /* Commit a new value for a mark, or remove it with MARK_NONE. */

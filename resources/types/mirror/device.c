@@ -1,6 +1,7 @@
 #include "resources/types/mirror/device.h"
 
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,14 +102,18 @@ static const char *clean_detach_path(struct mirror *m)
 
 bool device_was_detached_clean(struct mirror *m)
 {
-    return access(clean_detach_path(m), F_OK) == 0;
+    char disk[PATH_MAX];
+
+    return m->disk_path != nullptr && file_read_line(clean_detach_path(m), disk, sizeof disk) &&
+           strcmp(disk, m->disk_path) == 0;
 }
 
 /* Call this only while the device is disconnected. Without the file, the copy merely waits. */
 static void record_clean_detach(struct mirror *m)
 {
-    if (device_read_state(m).disk == DRBD_UP_TO_DATE &&
-        !file_replace(clean_detach_path(m), "", 0,
+    if (device_read_state(m).disk == DRBD_UP_TO_DATE && m->disk_path != nullptr &&
+        !m->facts.has_other_disk &&
+        !file_replace(clean_detach_path(m), m->disk_path, strlen(m->disk_path),
                       (struct file_options){.suffix = ".new", .durability = FILE_SYNC_DIRECTORY}))
         driver_log("cannot write %s, so this copy will wait for its peer: %s", clean_detach_path(m),
                    strerror(errno));
@@ -153,17 +158,20 @@ const char *device_remove(struct mirror *m)
 }
 
 /* Without a fencing policy, DRBD takes a Consistent disk for up to date. A resync uses what the
- * service leaves of the disks and the network, but at least 20 MB/s. check-resize notes where the
- * metadata is, so that apply-al finds it after the disk has grown. */
+ * service leaves of the disks and the network, but at least 20 MB/s. */
 const char *device_attach(struct mirror *m, bool is_trusted)
 {
     return mirror_run(
         m, "attaching the disk",
         "drbdmeta $1 v08 \"$3\" internal apply-al\n"
         "drbdsetup attach $1 \"$3\" \"$3\" internal --fencing=$4 --on-io-error=detach "
-        "--c-fill-target=8192 --c-min-rate=20480 --c-max-rate=4194304\n"
-        "drbdsetup check-resize $1 || :",
+        "--c-fill-target=8192 --c-min-rate=20480 --c-max-rate=4194304",
         ARGUMENTS(m->disk_path, is_trusted ? "dont-care" : "resource-and-stonith"));
+}
+
+const char *device_note_size(struct mirror *m)
+{
+    return mirror_run(m, "noting the disk's size", "drbdsetup check-resize $1", ARGUMENTS());
 }
 
 const char *device_detach(struct mirror *m)

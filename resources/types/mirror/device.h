@@ -15,6 +15,8 @@ const char *device_path(struct mirror *m);
 const char *device_create(struct mirror *m);
 const char *device_remove(struct mirror *m);
 const char *device_attach(struct mirror *m, bool is_trusted);
+/* Note where the metadata is, so that it is found after the disk has grown while detached. */
+const char *device_note_size(struct mirror *m);
 const char *device_detach(struct mirror *m);
 const char *device_set_policy(struct mirror *m, enum loss_policy policy);
 const char *device_promote(struct mirror *m);

@@ -57,11 +57,14 @@ static const char *get_probed_value(blkid_probe probe, const char *name, struct 
     return arena_strdup(a, value);
 }
 
-static bool read_signature(int fd, struct arena *a, struct signature *ret)
+/* DRBD places its metadata by the last whole block of 4 KiB, which libblkid does not know. */
+static bool read_signature(int fd, uint64_t bytes, struct arena *a, struct signature *ret)
 {
     blkid_probe probe = blkid_new_probe();
-    bool is_read = probe != nullptr && blkid_probe_set_device(probe, fd, 0, 0) == 0 &&
-                   blkid_probe_enable_partitions(probe, 1) == 0 && blkid_do_safeprobe(probe) != -1;
+    bool is_read =
+        probe != nullptr &&
+        blkid_probe_set_device(probe, fd, 0, (blkid_loff_t)(bytes - (bytes % 4096))) == 0 &&
+        blkid_probe_enable_partitions(probe, 1) == 0 && blkid_do_safeprobe(probe) != -1;
 
     if (is_read) {
         *ret = (struct signature){get_probed_value(probe, "TYPE", a),
@@ -87,7 +90,7 @@ static const char *classify_content(struct mirror *m, int fd, enum disk_content 
 {
     struct signature s;
 
-    if (!read_signature(fd, &m->arena, &s))
+    if (!read_signature(fd, m->bytes, &m->arena, &s))
         return "cannot be read";
     bool has_metadata = strcmp(s.type, "drbd") == 0;
 

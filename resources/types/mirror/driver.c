@@ -4,7 +4,7 @@
  * A copy is Online while its driver manages the device, also without a usable disk.
  *
  * Invariant: the device is mounted as a primary only while a HOLD_ROLE exists. That record is
- * dropped when the kernel shows a secondary. */
+ * dropped by a demotion or a stop, once the kernel shows a secondary. */
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -73,8 +73,6 @@ static enum driver_outcome mirror_run_round(struct driver *d)
 
     driver_schedule_wakeup(ROUND_MS);
     round_run(&copy, is_promoted ? GOAL_PRIMARY : GOAL_STANDBY);
-    if (!f->device.is_primary)
-        holds_drop(d->holds, HOLD_ROLE);
     report_warn_of_state(&copy);
     warn(TOPIC_FAILED_STEP, has_lasted(round_failure() != nullptr, &failing_since_ms, FAILING_MS)
                                 ? round_failure()

@@ -54,8 +54,10 @@ static void on_progress(int, const char *text, size_t len, void *)
 /* The namespaces end with the driver, and take the task's processes and mount with them. */
 static void start_task(const char *script, const char *const *arguments, const char *const *more)
 {
-    const char *const head[] = {"unshare", "--mount", "--pid", "--fork", "--kill-child",
-                                "/bin/sh", "-ec",     script,  "mirror"};
+    const char *const head[] = {"unshare", "--mount", "--propagation=slave",
+                                "--pid",   "--fork",  "--kill-child",
+                                "/bin/sh", "-ec",     script,
+                                "mirror"};
     [[gnu::cleanup(bytes_release)]] struct bytes argv = BYTES_INIT;
 
     bytes_append(&argv, head, sizeof head);

@@ -14,6 +14,9 @@ struct mirror_record {
     uint64_t epoch; /* The cluster's epoch in which the marks are valid. */
     uint64_t bytes; /* The size of the smaller disk when the file system was last fitted to it. */
     bool is_seeding;
+    /* Digests of the names of the nodes that the marks have followed. Another node may have missed
+     * writes while Disks did not name it, so it counts as marked. Zeros: any nodes. */
+    uint64_t nodes[2];
 };
 
 struct mirror {

@@ -13,7 +13,7 @@ constexpr uint64_t PATIENCE_MS = 15000;
 static const char *name_state(const struct mirror *m)
 {
     const struct mirror_facts *f = &m->facts;
-    bool is_diskless = f->device.disk == DRBD_DISKLESS;
+    bool is_diskless = f->device.disk < DRBD_INCONSISTENT;
 
     if (m->copy_percent >= 0)
         return "copying";

@@ -81,7 +81,7 @@ static void gather_disk_facts(struct mirror *m)
     if (f->device.disk >= DRBD_INCONSISTENT) {
         had_disk = true;
         f->has_lost_disk = false;
-    } else if (f->device.disk == DRBD_DISKLESS && had_disk) {
+    } else if (had_disk) {
         had_disk = false;
         f->has_lost_disk = true;
         steps[MIRROR_ATTACH].not_before_ms = clock_boot_ms() + disk_pause_ms;
@@ -176,6 +176,8 @@ static const char *take_step(struct mirror *m, enum mirror_step step)
     switch (step) {
     case MIRROR_DISCARD_WRITES:
         return device_discard_writes(m);
+    case MIRROR_VOID_MARKS:
+        return cluster_void_marks(m);
     case MIRROR_UNMARK_PEER:
         f->has_own_mark = false;
         return cluster_write_peer_mark(m, MARK_NONE);
@@ -236,6 +238,7 @@ static const char *take_step(struct mirror *m, enum mirror_step step)
 
 static const char *const step_results[MIRROR_IDLE] = {
     [MIRROR_DISCARD_WRITES] = "discarded the frozen writes",
+    [MIRROR_VOID_MARKS] = "voided the marks, since it is unknown which disk is newer",
     [MIRROR_UNMARK_PEER] = "removed the peer's mark, since it is up to date",
     [MIRROR_DEMOTE] = "demoted the device",
     [MIRROR_DISCONNECT] = "disconnected from the peer",
@@ -258,7 +261,7 @@ static const char *const step_results[MIRROR_IDLE] = {
     [MIRROR_DROP_CONSENT] = "removed an operator's consent that is no longer needed",
     [MIRROR_CONNECT] = "is connecting to the peer",
     [MIRROR_SKIP_FIRST_SYNC] = "paired the blank disks",
-    [MIRROR_RENEW_RECORD] = "the marks are valid again after a forced recovery",
+    [MIRROR_RENEW_RECORD] = "the marks are valid again",
 };
 
 static uint32_t list_paused_steps(void)
@@ -302,25 +305,51 @@ const char *round_failure(void)
     return nullptr;
 }
 
+/* The peer learns of a failed disk from the report. A write that fails is repeated by the next
+ * call. */
+static void publish_state(struct mirror *m)
+{
+    cluster_publish(m, m->facts.device.exists ? report_format(m) : "",
+                    mirror_deserves_score(&m->facts));
+}
+
+static enum mirror_step choose_step(struct mirror *m)
+{
+    enum mirror_step step = mirror_next_step(&m->facts, list_paused_steps());
+
+    if (step != MIRROR_INSPECT_DISK || !m->facts.has_lost_disk)
+        return step;
+    publish_state(m); /* A disk that has failed may hang this process. */
+    gather_facts(m);
+    return mirror_next_step(&m->facts, list_paused_steps());
+}
+
+static void note_changed_size(struct mirror *m)
+{
+    static uint64_t noted_bytes;
+    uint64_t bytes = m->facts.device.disk >= DRBD_INCONSISTENT ? m->record.bytes : 0;
+
+    if (bytes != 0 && bytes != noted_bytes)
+        device_note_size(m);
+    noted_bytes = bytes;
+}
+
 void round_run(struct mirror *m, enum mirror_goal goal)
 {
-    const struct mirror_facts *f = &m->facts;
-
     m->facts.goal = goal;
     gather_facts(m);
     for (unsigned i = 0; i < STEPS_PER_ROUND_MAX; i++) {
-        enum mirror_step step = mirror_next_step(f, list_paused_steps());
-        bool was_primary = f->device.is_primary;
+        enum mirror_step step = choose_step(m);
+        bool was_primary = m->facts.device.is_primary;
 
         if (step == MIRROR_IDLE)
             break;
         take_and_log_step(m, step);
         gather_facts(m);
-        if (f->device.is_primary != was_primary)
+        if (m->facts.device.is_primary != was_primary)
             return;
     }
-    forget_obsolete_failures(f);
-    /* The peer learns of a failed disk and of a lost score from this, so the next round repeats it.
-     */
-    cluster_publish(m, f->device.exists ? report_format(m) : "", mirror_deserves_score(f));
+    forget_obsolete_failures(&m->facts);
+    publish_state(m);
+    note_changed_size(m);
 }

@@ -212,6 +212,8 @@ static bool step_applies(const struct mirror_facts *f, enum mirror_step step)
     switch (step) {
     case MIRROR_DISCARD_WRITES:
         return d->is_frozen && d->link == DRBD_STANDALONE && f->writers_are_dead;
+    case MIRROR_VOID_MARKS:
+        return false;
     case MIRROR_UNMARK_PEER:
         return should_unmark_peer(f);
     case MIRROR_DEMOTE:

@@ -90,6 +90,7 @@ struct mirror_facts {
 enum mirror_step {
     MIRROR_DISCARD_WRITES, /* Record a clean detach if the disk is up to date; see frozen_writes.h.
                             */
+    MIRROR_VOID_MARKS,
     MIRROR_UNMARK_PEER,
     MIRROR_DEMOTE,
     MIRROR_DISCONNECT,
