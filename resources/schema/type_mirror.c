@@ -3,6 +3,9 @@
 #include "resources/schema/describe.h"
 #include "resources/schema/given_mirror.h"
 
+/* NUMBER() makes a text of its default, so a macro must be expanded first. */
+#define NUMBER_WITH_MACRO(...) NUMBER(__VA_ARGS__)
+
 static const struct type_property properties[] = {
     TEXTS("Disks", "the two nodes and their disks, each NODE:/PATH", .required = true,
           .fault = given_check_mirror_disk, NO_FILE),
@@ -11,9 +14,9 @@ static const struct type_property properties[] = {
     TEXT("SeedNode", "", "node of the first promotion; empty: the first of Disks", NO_FILE),
     TEXT("Network", "", "subnet that carries the replication; empty: that of the cluster", NO_FILE),
     SWITCH("Encryption", 1, "replicate through WireGuard"),
-    NUMBER("Port", MIRROR_DEFAULT_PORT, 65535,
-           "port of the replication: UDP with Encryption, and else TCP", .min = 1),
-    NUMBER("Minor", MIRROR_DEFAULT_MINOR, 4095, "number of the device, /dev/drbdMINOR"),
+    NUMBER_WITH_MACRO("Port", MIRROR_DEFAULT_PORT, 65535,
+                      "port of the replication: UDP with Encryption, and else TCP", .min = 1),
+    NUMBER_WITH_MACRO("Minor", MIRROR_DEFAULT_MINOR, 4095, "number of the device, /dev/drbdMINOR"),
     CHECKS,
 };
 
