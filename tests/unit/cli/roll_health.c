@@ -28,6 +28,28 @@ Test(roll_health, the_daemon_decides)
         stops_roll("{\"kind\":\"node-disk\",\"severity\":\"critical\",\"stops_roll\":false}"));
 }
 
+Test(roll_health, a_copy_of_a_mirror_must_be_in_sync_even_with_a_score)
+{
+    static const char *const states[] = {"in-sync", "alone"};
+
+    for (unsigned i = 0; i < 2; i++) {
+        [[gnu::cleanup(arena_release)]] struct arena a = {};
+        const char *text = arena_printf(&a,
+                                        "[{\"name\":\"disk@n2\",\"role\":\"unpromoted\","
+                                        "\"score\":\"1\",\"replication\":{\"state\":\"%s\"}}]",
+                                        states[i]);
+        const struct value *parsed;
+        const char *why;
+        struct roll r;
+
+        cr_assert_eq(json_read(text, strlen(text), &a, &parsed, &why), 0);
+        roll_init(&r, nullptr, nullptr, &a);
+        r.resources = *parsed;
+        cr_expect_eq(roll_check_cluster_health(&r), i == 0, "%s", states[i]);
+        roll_release(&r);
+    }
+}
+
 /* Expect why the roll does not take n1 of a pair down; "": it does. `n2` has JSON fields. */
 static void expect_pair_blocker(const char *phase, const char *latest, const char *n2,
                                 const char *reason)
