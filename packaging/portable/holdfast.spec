@@ -17,7 +17,7 @@ Requires: systemd, util-linux
 Requires(post): systemd, coreutils
 Requires(preun): systemd
 Recommends: e2fsprogs, iputils, kmod, logrotate, nftables
-Suggests: bind-utils, holdfast-libvirt, podman, postgresql-server, resource-agents
+Suggests: bind-utils, holdfast-libvirt, podman, postgresql-server, resource-agents, wireguard-tools
 
 %description
 Holdfast keeps services running on a few machines: it starts them on one,
