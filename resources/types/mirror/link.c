@@ -76,7 +76,7 @@ const char *link_create_key(struct mirror *m)
     const char *error = mirror_run(m, "creating the WireGuard interface",
                                    "[ -e /sys/class/net/$2 ] || ip link add $2 type wireguard\n"
                                    "[ \"$(wg show $2 public-key)\" != '(none)' ] ||\n"
-                                   "    wg genkey | wg set $2 private-key /dev/stdin\n"
+                                   "    wg genkey | wg set $2 private-key /proc/self/fd/0\n"
                                    "wg show $2 public-key >\"$3\"",
                                    ARGUMENTS(path));
 
