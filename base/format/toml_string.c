@@ -1,5 +1,6 @@
 #include "base/format/toml_string.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -36,4 +37,20 @@ void toml_write_string(const char *text, size_t len, struct bytes *out)
             bytes_append(out, text + at, size);
     }
     bytes_append(out, "\"", 1);
+}
+
+const char *toml_make_bare_key(const char *text, struct arena *a)
+{
+    char *name = arena_alloc(a, TOML_BARE_KEY_BYTES_MAX + 1);
+    size_t len = 0;
+
+    for (; *text != '\0' && len < TOML_BARE_KEY_BYTES_MAX; text++) {
+        if (isalnum((unsigned char)*text) || *text == '_')
+            name[len++] = *text;
+        else if (len > 0 && name[len - 1] != '-')
+            name[len++] = '-';
+    }
+    if (len > 0 && name[len - 1] == '-')
+        name[--len] = '\0';
+    return len > 0 ? name : "service";
 }

@@ -174,6 +174,7 @@ enum option_id {
     OPTION_DIRECTORIES,
     OPTION_WITHOUT,
     OPTION_WATCH,
+    OPTION_NO_BIND,
     OPTION_GUEST_VERSION, /* `--version N`, which hides OPTION_VERSION in its command. */
     OPTION_CHECK_COMMAND, /* `--check COMMAND`, which hides OPTION_CHECK likewise. */
     OPTION_COUNT
@@ -230,6 +231,7 @@ enum rest_kind {
     REST_ATTRIBUTE_VALUE, /* NAME=VALUE of an attribute. */
     REST_VERSIONS,        /* Up to two versions of a guest's definition. */
     REST_FILE_SETTINGS,   /* A file or `-`, and then PROP=VALUE, any number. */
+    REST_MIRROR,          /* Directories, two NODE:DISK, and PROP=VALUE, in any order. */
 };
 
 struct command {
@@ -419,6 +421,7 @@ int run_guest_edit(struct cli *cli);
 int run_guest_apply(struct cli *cli);
 int run_disk_test(struct cli *cli);
 int run_disk_release(struct cli *cli);
+int run_mirror_create(struct cli *cli);
 int run_operation_list(struct cli *cli);
 int run_operation_show(struct cli *cli);
 int run_operation_cancel(struct cli *cli);

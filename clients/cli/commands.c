@@ -225,6 +225,13 @@ static const char disk_release_notes[] =
     "  holdfast disk release data\n"
     "  holdfast disk release LABEL=db --node n1\n";
 
+static const char mirror_notes[] =
+    "Checks both nodes, stops the group, copies each DIRECTORY to the blank disks, and starts the\n"
+    "group with the copies mounted in their place. The old files stay. The group may be new.\n"
+    "Repeat an interrupted command to finish. NAME=DIRECTORY names a copy. PROP is Network,\n"
+    "Encryption, Port or Minor: see `holdfast type show mirror`.\n"
+    "  holdfast mirror create shop /var/lib/shop n1:/dev/sdb n2:/dev/sdb\n";
+
 static const char level_notes[] =
     "All devices of a level must succeed; if one does not, the next level is tried. Without\n"
     "devices the level is removed.\n"
@@ -501,6 +508,10 @@ const struct command commands[] = {
      NULL, NULL, disk_test_notes, run_disk_test},
     {"disk", "release", "remove a disk's reservation", WORD_RESOURCE, REST_NONE,
      OPTIONS(OPTION_NODE, OPTION_FORCE), NULL, disk_release_notes, run_disk_release},
+
+    {"mirror", "create", "put a group's data on a disk that two nodes mirror", WORD_GROUP,
+     REST_MIRROR, OPTIONS(OPTION_NODE, OPTION_NO_BIND, OPTION_DRY_RUN, OPTION_YES), NULL,
+     mirror_notes, run_mirror_create},
 
     {"access", "list", "list users and their permissions", WORD_NONE, REST_NONE,
      OPTIONS(OPTION_INVITATIONS), NULL, NULL, run_access_list},

@@ -167,6 +167,9 @@ static void offer_rest(struct completion *c)
         else
             offer_properties(c);
         break;
+    case REST_MIRROR:
+        offer_kind(c, WORD_FILE);
+        break;
     case REST_NODES:
         offer_kind(c, WORD_NODE);
         break;

@@ -92,6 +92,8 @@ static const char *rest_text(const struct command *c)
         return " [FROM [TO]]";
     case REST_FILE_SETTINGS:
         return " FILE [PROP=VALUE]...";
+    case REST_MIRROR:
+        return " [DIRECTORY]... NODE:DISK NODE:DISK [PROP=VALUE]...";
     case REST_NONE:
         break;
     }

@@ -48,6 +48,7 @@ static const struct {
     {"guest", NULL, "docs/how-to/run-a-virtual-machine.md"},
     {"operation", NULL, "docs/reference/operations.md"},
     {"disk", NULL, "docs/how-to/shared-disks.md"},
+    {"mirror", NULL, "docs/how-to/mirror.md"},
     {"access user login logout whoami", NULL, "docs/how-to/access.md#give-a-user-access"},
     {"token", NULL, "docs/how-to/access.md#let-a-job-operate-a-service-over-http"},
     {"version", NULL, "docs/how-to/upgrade.md"},

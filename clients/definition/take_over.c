@@ -150,7 +150,8 @@ static bool rehearse_resource(struct remote *r, struct planned *p, const struct 
     const struct value *answer;
     struct value nodes = list_starting_nodes(a, p, goal->name);
 
-    if (nodes.len == 0 && goal->state != NULL)
+    /* A mirror that exists may have filled its disks, and its rehearsal expects blank ones. */
+    if (goal->state != NULL && (nodes.len == 0 || type_find(type) == type_find("mirror")))
         return true;
     tree_put(a, &call.params, "type", tree_text(type));
     if (properties != NULL)

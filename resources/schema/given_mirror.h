@@ -6,6 +6,17 @@
 
 /* The directory at the top of a mirror's file system into which the seed is copied. */
 #define MIRROR_DATA_DIRECTORY "data"
+/* `holdfast mirror create` mounts a group's mirror below this directory. */
+#define MIRROR_MOUNT_PARENT "/srv/holdfast"
+
+/* Prefixes of attributes: resources/types/mirror/cluster.h. */
+#define RECORD_PREFIX "mirror-"
+#define DISCARD_PREFIX "discard-"
+
+/* These texts begin the findings of a rehearsed first start that `holdfast mirror create` reads. */
+#define MIRROR_FOUND_DISK "the disk is "
+#define MIRROR_FOUND_FILES "there are files in "
+#define MIRROR_FOUND_WRITER "a process writes to the data: "
 
 struct mirror_disk {
     const char *node, *path;

@@ -33,4 +33,5 @@ const struct type mirror_type = {
     .driver = "mirror",
     .suspension = type_always_suspends,
     .suspends_promoted = true,
+    .takes_data_over = true,
 };

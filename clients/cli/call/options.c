@@ -245,6 +245,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                             "Take these as the unit's data directories, in place of those that "
                             "are found.",
                             WORD_FILE, false},
+    [OPTION_NO_BIND] = {"no-bind", NULL, "Copy the directories, but mount nothing over them.",
+                        WORD_NONE, false},
     [OPTION_WITHOUT] = {"without", "UNIT1,UNIT2", "Leave these units out of the service.",
                         WORD_NONE, false},
     [OPTION_WATCH] = {"watch", "TIME",
@@ -337,6 +339,8 @@ static const struct {
      "Terminate the resource and its dependents without a graceful stop."},
     {OPTION_FORCE, "cluster recover",
      "Recover here even if another node has a newer Raft log. Its newer changes are lost."},
+    {OPTION_NODE, "mirror create",
+     "For a new group, copy the directories of NODE. Default: the node on which they have files."},
     {OPTION_NODE, "disk release",
      "Find the disk on NODE. Default: the resource's owner, or for a device the contacted node."},
     {OPTION_FORCE, "disk release",

@@ -1,4 +1,6 @@
 /* `export`, `plan` and `apply`; and `group delete --with-resources`, which applies a definition. */
+#include "clients/cli/verbs/define.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -11,7 +13,6 @@
 #include "clients/cli/output/diff.h"
 #include "clients/cli/output/disk_guard.h"
 #include "clients/cli/output/output.h"
-#include "clients/definition/remote.h"
 
 enum { FILE_BYTES_MAX = 256 << 20 };
 
@@ -205,13 +206,6 @@ static void plan_print(struct cli *cli, const struct planned *p)
 
 /* ------------------------------------------------------------------ commands */
 
-/* Adapts the CLI's cluster connection to the callbacks of clients/definition/remote.h. */
-struct connection {
-    struct remote remote;
-    struct cli *cli;
-    int status; /* The exit status (enum cli_exit) after a failed call. */
-};
-
 static bool on_remote_call(struct remote *r, struct remote_call *request, struct arena *a,
                            const struct value **ret)
 {
@@ -249,7 +243,7 @@ static void on_definition_warning(struct remote *r, const char *line)
     fprintf(c->cli->io->err, "! %s\n", sanitize_for_terminal(r->arena, line, strlen(line)));
 }
 
-static void remote_connection_init(struct connection *c, struct cli *cli)
+void remote_connection_init(struct connection *c, struct cli *cli)
 {
     *c = (struct connection){.remote = {.call = on_remote_call,
                                         .refuse = on_definition_error,

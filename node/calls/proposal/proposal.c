@@ -1,8 +1,7 @@
 #include "node/calls/proposal/proposal.h"
 
-#include <ctype.h>
-
 #include "base/format/sanitize.h"
+#include "base/format/toml_string.h"
 #include "base/text.h"
 #include "groupmgr/state/resources/sets.h"
 #include "resources/guardian/cleanup/mount_table.h"
@@ -78,23 +77,6 @@ const char *proposal_check_params(const struct cluster *c, const struct value *p
 }
 
 /* --------------------------------------------------------------------- names */
-
-/* Get `text` with one dash for each run of other characters than those of a bare key of TOML. */
-static const char *plain_name(const char *text, struct arena *a)
-{
-    char *name = arena_alloc(a, GROUP_BYTES_MAX + 1);
-    size_t len = 0;
-
-    for (; *text != '\0' && len < GROUP_BYTES_MAX; text++) {
-        if (isalnum((unsigned char)*text) || *text == '_')
-            name[len++] = *text;
-        else if (len > 0 && name[len - 1] != '-')
-            name[len++] = '-';
-    }
-    if (len > 0 && name[len - 1] == '-')
-        name[--len] = '\0';
-    return len > 0 ? name : "service";
-}
 
 const char *proposal_name(const struct group_proposal *p, const char *suffix)
 {
@@ -223,12 +205,13 @@ static const char *choose_group(struct group_proposal *p, const char *named)
     const char *of_parts = add_other_parts(p), *of_data = select_data(p);
     const struct group *g = p->existing;
 
-    p->prefix = p->group != nullptr && g == nullptr ? p->group : plain_name(p->service, p->a);
+    p->prefix =
+        p->group != nullptr && g == nullptr ? p->group : toml_make_bare_key(p->service, p->a);
     p->group = g != nullptr ? g->name : p->prefix;
     p->parts[0].resource = p->is_guest ? p->prefix : proposal_name(p, "app");
     for (struct service_part *part = p->parts + 1; part < p->parts + p->part_count; part++)
         if (!part->is_managed)
-            part->resource = proposal_name(p, plain_name(part->name, p->a));
+            part->resource = proposal_name(p, toml_make_bare_key(part->name, p->a));
     return of_parts != nullptr ? of_parts : of_data;
 }
 
@@ -292,7 +275,7 @@ static bool name_is_used(const struct group_proposal *p, const char *name)
 static void add_move(struct group_proposal *p, const struct value *data)
 {
     const char *path = value_text(data, "path");
-    const char *name = plain_name(value_text_or(data, "target", SIZE_MAX, path), p->a);
+    const char *name = toml_make_bare_key(value_text_or(data, "target", SIZE_MAX, path), p->a);
 
     while (name_is_used(p, name))
         name = arena_printf(p->a, "%s-%u", name, p->move_count + 1);

@@ -13,10 +13,8 @@
 #ifndef HOLDFAST_RESOURCES_MIRROR_CLUSTER_H
 #define HOLDFAST_RESOURCES_MIRROR_CLUSTER_H
 
+#include "resources/schema/given_mirror.h"
 #include "resources/types/mirror/instance.h"
-
-#define RECORD_PREFIX "mirror-"
-#define DISCARD_PREFIX "discard-"
 
 /* Fill in the part of `m` that comes from the cluster, and `facts.view`. */
 void cluster_read_view(struct mirror *m);

@@ -19,6 +19,7 @@
 #include "resources/types/mirror/disk.h"
 #include "resources/types/mirror/file_system.h"
 #include "resources/types/mirror/prerequisites.h"
+#include "resources/types/mirror/rehearsal.h"
 #include "resources/types/mirror/report.h"
 #include "resources/types/mirror/round.h"
 
@@ -239,6 +240,10 @@ static enum driver_outcome mirror_could_start(struct driver *d)
     if (d->copy.instance == nullptr)
         d->copy.instance = arena_strndup(&d->arena, d->resource, strcspn(d->resource, "@"));
     set_up_copy(d);
+    if (value_get(d->question, "task") != nullptr) {
+        rehearsal_run(&copy);
+        return DRIVER_DONE;
+    }
     const char *lack = prerequisites_find_lack(&copy);
 
     if (lack == nullptr && !device_read_state(&copy).exists) {
