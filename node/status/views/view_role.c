@@ -114,14 +114,13 @@ const char *explain_wait_for_mirror(const struct cluster *c, const struct group 
         if (copy == nullptr)
             continue;
         const char *node = cluster_node_name(c, copy->group->owner);
+        const char *consent = arena_printf(a, CONSENT_PREFIX "%s=yes", mirror->name);
 
         return arena_printf(
             a,
-            "%s waits for the other copy of %s, since the one on %s may lack writes. If they are "
-            "permanently lost, run `holdfast attribute set %s yes --node %s`",
-            g->name, mirror->name, node,
-            shell_operand(arena_printf(a, CONSENT_PREFIX "%s", mirror->name)).text,
-            shell_word(node).text);
+            "%s waits for the other copy of %s, since the one on %s may lack writes. "
+            "If they are permanently lost, run `holdfast attribute set %s`",
+            g->name, mirror->name, node, shell_operand_with(consent, "--node", node).text);
     }
     return nullptr;
 }

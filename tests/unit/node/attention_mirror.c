@@ -143,6 +143,6 @@ Test(attention_mirror, a_group_without_a_current_copy_names_the_consent)
     care_node_lost(&t, A);
     cr_expect_str_eq(explain_wait_for_data(t.cluster, shop, &arena),
                      "shop waits for the other copy of disk, since the one on b may lack writes. "
-                     "If they are permanently lost, run `holdfast attribute set accept-loss-disk "
+                     "If they are permanently lost, run `holdfast attribute set accept-loss-disk="
                      "yes --node b`");
 }
