@@ -10,6 +10,7 @@
 
 #include "base/array.h"
 #include "base/file.h"
+#include "base/format/shell_quote.h"
 #include "base/text.h"
 #include "resources/drbd/frozen_writes.h"
 #include "resources/guardian/cleanup/mount_users.h"
@@ -208,9 +209,10 @@ const char *device_demote(struct mirror *m)
         return nullptr;
     pid_t user = signal_users(m, 0).one;
 
-    return user != 0 ? mirror_text(m, "%s is still used by process %d: end that process",
-                                   device_path(m), (int)user)
-                     : mirror_text(m, "%s. See `fuser -vm %s`", error, device_path(m));
+    return user != 0
+               ? mirror_text(m, "%s is still used by process %d: end that process", device_path(m),
+                             (int)user)
+               : mirror_text(m, "%s. See `fuser -vm %s`", error, shell_path(device_path(m)).text);
 }
 
 const char *device_force_up_to_date(struct mirror *m)

@@ -76,12 +76,15 @@ static bool read_signature(int fd, uint64_t bytes, struct arena *a, struct signa
     return is_read;
 }
 
-static bool mebibyte_is_zero(int fd, uint64_t at, struct arena *a)
+/* Read the first and then the last MiB of the disk; null if that fails. */
+static const uint8_t *read_ends(struct mirror *m, int fd)
 {
-    uint8_t *bytes = arena_alloc(a, MIB);
+    uint8_t *ends = arena_alloc(&m->arena, 2 * MIB);
 
-    return pread(fd, bytes, MIB, (off_t)at) == (ssize_t)MIB && bytes[0] == 0 &&
-           memcmp(bytes, bytes + 1, MIB - 1) == 0;
+    return pread(fd, ends, MIB, 0) == (ssize_t)MIB &&
+                   pread(fd, ends + MIB, MIB, (off_t)(m->bytes - MIB)) == (ssize_t)MIB
+               ? ends
+               : nullptr;
 }
 
 /* DRBD's metadata is at the end of the disk. A disk that has grown while it was detached shows the
@@ -90,8 +93,12 @@ static const char *classify_content(struct mirror *m, int fd, enum disk_content 
 {
     struct signature s;
 
-    if (!read_signature(fd, m->bytes, &m->arena, &s))
-        return "cannot be read";
+    if (m->bytes < DISK_BYTES_MIN)
+        return "is too small: it needs 16 MiB";
+    const uint8_t *ends = read_ends(m, fd); /* libblkid takes a read error for a blank disk. */
+
+    if (ends == nullptr || !read_signature(fd, m->bytes, &m->arena, &s))
+        return mirror_text(m, "cannot be read: %s", strerror(errno));
     bool has_metadata = strcmp(s.type, "drbd") == 0;
 
     if (m->record.id != 0 && (has_metadata ? strtoull(s.uuid, nullptr, 16) == m->record.id
@@ -103,11 +110,9 @@ static const char *classify_content(struct mirror *m, int fd, enum disk_content 
         return mirror_text(m, "belongs to another mirror or DRBD resource, with the id %s", s.uuid);
     if (!has_metadata && s.type[0] != '\0')
         return mirror_text(m, "is not blank: it contains %s", s.type);
-    if (m->bytes < DISK_BYTES_MIN || m->bytes < m->record.bytes)
-        return mirror_text(m, "is too small: it needs %" PRIu64 " bytes",
-                           m->record.bytes != 0 ? m->record.bytes : DISK_BYTES_MIN);
-    if (!mebibyte_is_zero(fd, 0, &m->arena) ||
-        (!has_metadata && !mebibyte_is_zero(fd, m->bytes - MIB, &m->arena)))
+    if (m->bytes < m->record.bytes)
+        return mirror_text(m, "is too small: it needs %" PRIu64 " bytes", m->record.bytes);
+    if (ends[0] != 0 || memcmp(ends, ends + 1, (has_metadata ? MIB : 2 * MIB) - 1) != 0)
         return "is not blank: its first or last MiB has data";
     *ret = CONTENT_BLANK;
     return nullptr;

@@ -16,7 +16,6 @@
 #include "resources/driver/claim.h"
 #include "resources/types/mirror/cluster.h"
 #include "resources/types/mirror/device.h"
-#include "resources/types/mirror/disk.h"
 #include "resources/types/mirror/file_system.h"
 #include "resources/types/mirror/prerequisites.h"
 #include "resources/types/mirror/rehearsal.h"
@@ -232,11 +231,9 @@ static void mirror_clean_up(struct driver *d)
     mirror_offline(d);
 }
 
-/* A disk that is attached, or has the mirror's data, is the business of the running copy. */
+/* A copy starts without a usable disk, too, so only the rehearsal of a new mirror inspects that. */
 static enum driver_outcome mirror_could_start(struct driver *d)
 {
-    enum disk_content content;
-
     if (d->copy.instance == nullptr)
         d->copy.instance = arena_strndup(&d->arena, d->resource, strcspn(d->resource, "@"));
     set_up_copy(d);
@@ -244,13 +241,7 @@ static enum driver_outcome mirror_could_start(struct driver *d)
         rehearsal_run(&copy);
         return DRIVER_DONE;
     }
-    const char *lack = prerequisites_find_lack(&copy);
-
-    if (lack == nullptr && !device_read_state(&copy).exists) {
-        disk_gather_facts(&copy);
-        lack = disk_inspect(&copy, &content);
-    }
-    return refuse_start(lack);
+    return refuse_start(prerequisites_find_lack(&copy));
 }
 
 int main(int argc, char **argv)

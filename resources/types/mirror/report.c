@@ -49,9 +49,10 @@ const char *report_format(struct mirror *m)
 
 static const char *consent_command(struct mirror *m, const char *prefix)
 {
-    return mirror_text(m, "`holdfast attribute set %s yes --node %s`",
-                       shell_operand(mirror_text(m, "%s%s", prefix, m->d->copy.instance)).text,
-                       shell_word(m->d->node).text);
+    const char *setting = mirror_text(m, "%s%s=yes", prefix, m->d->copy.instance);
+
+    return mirror_text(m, "`holdfast attribute set %s`",
+                       shell_operand_with(setting, "--node", m->d->node).text);
 }
 
 static const char *explain_missing_connection(struct mirror *m)
