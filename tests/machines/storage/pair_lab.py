@@ -70,6 +70,13 @@ class SpareDisk:
         """The disk works again, and has the data that it had when it failed."""
         self.use("working")
 
+    def erase(self):
+        self.guest.site.run(f"fallocate --punch-hole -l {self.megabytes}M {self.guest.folder}/spare")
+
+    def grow(self, megabytes):
+        self.megabytes += megabytes
+        self.guest.order("block_resize", **{"node-name": "spare", "size": self.megabytes << 20})
+
 
 class PairNode(Node):
     def __init__(self, lab, number):
