@@ -395,6 +395,16 @@ void driver_keep_clock_sampling(uint32_t ms)
     send_from_any_thread(DRIVER_TIMING, ms + ms / 2, 0);
 }
 
+void driver_promise_round(uint32_t ms)
+{
+    static uint64_t sent_ms = 1; /* 0: no promise stands, not even one of a former driver. */
+
+    if (ms == 0 ? sent_ms == 0 : clock_boot_ms() - sent_ms < DRIVER_ROUND_MS)
+        return;
+    sent_ms = ms == 0 ? 0 : clock_boot_ms();
+    send_from_any_thread(DRIVER_NEXT_ROUND, ms, 0);
+}
+
 /* -------------------------------------------------------------------- waking */
 
 void driver_watch_fd(int fd)

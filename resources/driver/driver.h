@@ -207,6 +207,9 @@ void driver_report_helper(enum driver_helper helper, pid_t pid);
 /* The clock watches only during calls. Have it watch for the next `ms`, too, while the driver
  * suspects a hang. Repeats with the same `ms` are cheap. Any thread. */
 void driver_keep_clock_sampling(uint32_t ms);
+/* Have the resource fail if the driver does not call this again within `ms`, because it hangs in
+ * the kernel. A driver that is only slow fails nothing. 0 ends that. Repeats are cheap. */
+void driver_promise_round(uint32_t ms);
 void driver_report_pid(pid_t pid); /* The process to show to users; 0: none. */
 /* Report that something within the resource has failed, or has recovered. */
 void driver_report_embedded_failure(bool failed, const char *text);

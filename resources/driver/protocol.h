@@ -76,6 +76,7 @@ enum driver_news {
     DRIVER_HELPER,      /* code: enum driver_helper; value: its process id, or 0 */
     DRIVER_TIMING,      /* value: for how many ms the driver times something outside a call */
     DRIVER_GUEST_FILES, /* value: enum guest_files */
+    DRIVER_NEXT_ROUND,  /* value: in how many ms this message is due again; 0: it is not */
 };
 
 /* Processes that work for a resource, but are neither its service nor started by its driver. */
@@ -107,6 +108,8 @@ struct driver_reply {
 enum {
     /* A driver counts as hung after this much silence in a call, beyond any announced wait. */
     DRIVER_SILENCE_MS = 10000,
+    /* DRIVER_NEXT_ROUND comes at most this often, so it may be this late. */
+    DRIVER_ROUND_MS = 1000,
     /* After this many drivers in a row have crashed or hung, the resource fails. */
     DRIVER_TRIES_MAX = 3,
     /* A resource fails if its driver sends more messages than this in one second of one call. */

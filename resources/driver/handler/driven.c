@@ -269,8 +269,9 @@ static struct handler *driven_open(const struct handler_context *context)
     h->link = h->driver.link_fd = h->driver.holds_fd = -1;
     h->driver.promotable = context->copy.promotable;
     uv_timer_init(context->loop, &h->timer);
-    h->timer.data = h;
-    h->open_handles = 1;
+    uv_timer_init(context->loop, &h->round);
+    h->timer.data = h->round.data = h;
+    h->open_handles = 2;
     return h;
 }
 
@@ -452,6 +453,7 @@ static void driven_close(struct handler *h)
     if (h->link >= 0)
         uv_close((uv_handle_t *)&h->poll, on_closed);
     uv_close((uv_handle_t *)&h->timer, on_closed);
+    uv_close((uv_handle_t *)&h->round, on_closed);
 }
 
 static bool driven_readiness_is_unknown(const struct handler *h)

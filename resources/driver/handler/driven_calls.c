@@ -7,9 +7,14 @@
 #include <sys/wait.h>
 
 #include "base/error.h"
+#include "base/file.h"
 #include "base/log/log.h"
 #include "resources/driver/handler/driven_private.h"
 #include "resources/os/foreign_text.h"
+
+/* An overdue driver hangs if it is in an uninterruptible wait at this many looks in a row. */
+constexpr unsigned LOOKS_MAX = 3;
+constexpr unsigned LOOK_EVERY_MS = 200;
 
 static void on_driver_timeout(void *data);
 
@@ -129,13 +134,24 @@ static void on_driver_timeout(void *data)
     /* After the monitor process was frozen, its timers run before it reads the driver's reply. */
     if (!h->replacing && recv(h->link, &byte, 1, MSG_DONTWAIT | MSG_PEEK) > 0)
         arm_driver_timeout(h, 0);
-    /* A standby can replace such a primary, so it does not wait for a driver that cannot die. */
-    else if (h->replacing && h->context->type->suspends_promoted && driven_is_promoted(h) &&
-             !driven_is_in_maintenance(h))
-        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_CALL_TIMED_OUT,
-                    "the resource's driver hangs in the kernel: check its disk");
     else if (may_restart_driver(h, ERROR_RESOURCE_CALL_TIMED_OUT, "hung"))
         driven_replace_driver(h);
+}
+
+static void on_round_overdue(uv_timer_t *timer)
+{
+    struct handler *h = timer->data;
+    char path[64], state[64] = "";
+
+    snprintf(path, sizeof path, "/proc/%d/status", (int)h->driver_pid);
+    (void)file_find_line(path, "State:", state, sizeof state);
+    if (h->state != DRIVEN_ONLINE || h->frozen || driven_is_in_maintenance(h))
+        uv_timer_stop(timer);
+    else if (strchr(state, 'D') == nullptr)
+        h->looks_in_kernel = 0;
+    else if (++h->looks_in_kernel == LOOKS_MAX)
+        driven_fail(h, HANDLER_FAILED, ERROR_RESOURCE_CALL_TIMED_OUT,
+                    "the resource's driver hangs in the kernel: check its disk");
 }
 
 static void on_driver_failure_report(struct handler *h, const struct driver_message *m)
@@ -247,6 +263,12 @@ static void dispatch_message(struct handler *h, const struct driver_message *m)
         h->helpers[m->code] = (pid_t)m->value;
     } else if (m->news == DRIVER_TIMING) {
         resource_timer_start(&h->timing, h->context->clock, m->value, NULL, NULL);
+    } else if (m->news == DRIVER_NEXT_ROUND && m->value == 0) {
+        uv_timer_stop(&h->round);
+    } else if (m->news == DRIVER_NEXT_ROUND) {
+        h->looks_in_kernel = 0;
+        uv_timer_start(&h->round, on_round_overdue, (uint64_t)m->value + DRIVER_ROUND_MS,
+                       LOOK_EVERY_MS);
     } else if (m->news == DRIVER_EMBEDDED) {
         events->embedded(m->value != 0, m->text, h->context->data);
     } else if (m->news == DRIVER_GUEST_USE) {

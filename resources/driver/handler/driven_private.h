@@ -27,6 +27,8 @@ struct handler {
     uv_timer_t timer; /* For a pause, a delayed report or a clean-up retry. */
     struct resource_timer silence; /* The driver's timeout. It never runs beside `timer`. */
     struct resource_timer timing;  /* Keeps the resource's clock sampling, for DRIVER_TIMING. */
+    uv_timer_t round;              /* For DRIVER_NEXT_ROUND. */
+    unsigned looks_in_kernel;      /* How often in a row `round` has found the driver there. */
     unsigned open_handles;
 
     bool ready;        /* The present driver takes calls. */

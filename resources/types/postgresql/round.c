@@ -55,13 +55,18 @@ static uint64_t server_hang_ms(struct instance *in)
     return server_unresponsive_ms(in);
 }
 
+static bool is_asynchronous_primary(const struct instance *in)
+{
+    return in->report.role == ROLE_PRIMARY &&
+           instance_get_numeric_property(in, "Replication") == REPLICATION_ASYNCHRONOUS;
+}
+
 /* Invariant 9 of rules.h: a kill would not free the disk, and no standby may take over. */
 static bool asynchronous_primary_waits_for_disk(struct instance *in)
 {
     static uint64_t until_ms; /* The server needs a moment to answer after its disk is back. */
 
-    if (in->report.role != ROLE_PRIMARY ||
-        instance_get_numeric_property(in, "Replication") != REPLICATION_ASYNCHRONOUS)
+    if (!is_asynchronous_primary(in))
         return false;
     if (server_survey(in).waits_for_disk)
         until_ms = driver_clock_ms() + SILENCE_SHOWN_MS;
@@ -72,9 +77,14 @@ static enum driver_outcome check_server_health(struct instance *in, enum fitness
                                                uint64_t silence_ms)
 {
     const char *replaced = directory_describe_old_data_dirs(in), *text = NULL;
-    bool has_timed_out = silence_ms > instance_get_numeric_property(in, "HangTimeout");
+    uint32_t limit_ms = instance_get_numeric_property(in, "HangTimeout");
+    bool has_timed_out = silence_ms > limit_ms;
     bool is_spared = has_timed_out && asynchronous_primary_waits_for_disk(in);
 
+    /* The next round may hang on the same disk as the server. */
+    driver_promise_round(in->report.role == ROLE_PRIMARY && !is_asynchronous_primary(in)
+                             ? limit_ms - (uint32_t)MIN(silence_ms, limit_ms - 1)
+                             : 0);
     if (silence_ms > SILENCE_SHOWN_MS)
         driver_keep_clock_sampling(SUSPICION_MS);
     if (has_timed_out && !is_spared)

@@ -64,6 +64,7 @@ static bool shutdown_was_interrupted(struct instance *in, enum shutdown_mode mod
 
 enum driver_outcome shutdown_server(struct instance *in, enum shutdown_mode mode, bool is_demotion)
 {
+    driver_promise_round(0);
     if (!server_is_tracked())
         return DRIVER_DONE;
     /* Checkpoint while clients are still served, so that the shutdown checkpoint is short. */

@@ -126,6 +126,7 @@ def test_a_primary_whose_disk_hangs_is_replaced_and_follows_after_the_thaw(db: D
 
 
 @long
+@pytest.mark.quiet
 def test_a_primary_is_replaced_although_its_driver_hangs_on_the_same_disk(db: Database) -> None:
     primary = promote_first_node(db)[0]
     begin = time.monotonic()
@@ -134,6 +135,17 @@ def test_a_primary_is_replaced_although_its_driver_hangs_on_the_same_disk(db: Da
         print(f"commits have paused for {db.longest_gap(begin):.1f} s")
         assert "driver hangs in the kernel" in primary.ask(
             "resource", "show", f"server@{primary.name}")["obstacle"]
+        assert db.longest_gap(begin) < bound(HANG_S + 10)
+
+
+@long
+def test_a_driver_that_is_only_late_does_not_fail_its_primary(db: Database) -> None:
+    primary = promote_first_node(db)[0]
+    db.set("HangTimeout=3s")
+    time.sleep(3)  # The monitor learns the new limit.
+    server, driver = postmaster(primary), min(map(int, primary.pids("drivers/postgresql serve")))
+    primary.sh(f"kill -STOP {driver}; sleep 7; kill -CONT {driver}")
+    assert db.whole()[0] is primary and postmaster(primary) == server
 
 
 @long

@@ -341,6 +341,8 @@ uint64_t driver_clock_ms(void)
 
 void driver_keep_clock_sampling(uint32_t ms) {}
 
+void driver_promise_round(uint32_t ms) {}
+
 void notice_inform(enum topic topic, const char *text) {}
 
 void driver_report_suspendable(enum suspend_rating rating, const char *why) {}
