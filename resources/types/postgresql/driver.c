@@ -135,10 +135,12 @@ static enum driver_outcome postgresql_on_poll_timer(struct driver *)
 }
 
 /* Skip the user's health checks during a base backup or recovery, or while waiting for a primary:
- * they would fail the instance. HangTimeout still applies. */
+ * they would fail the instance. Skip them on an asynchronous primary with a stuck process, too: a
+ * standby would replace it, against invariant 9 of rules.h. HangTimeout still applies. */
 static void skip_checks_unless_serving(void)
 {
     if (server_is_recovering() ||
+        (is_asynchronous_primary(&copy) && server_survey(&copy).stuck_ms >= ROUND_MS) ||
         (copy.report.role != ROLE_PRIMARY && copy.report.role != ROLE_STANDBY &&
          copy.report.role != ROLE_DETACHED))
         driver_report_readiness_unknown();

@@ -55,7 +55,7 @@ static uint64_t server_hang_ms(struct instance *in)
     return server_unresponsive_ms(in);
 }
 
-static bool is_asynchronous_primary(const struct instance *in)
+bool is_asynchronous_primary(const struct instance *in)
 {
     return in->report.role == ROLE_PRIMARY &&
            instance_get_numeric_property(in, "Replication") == REPLICATION_ASYNCHRONOUS;

@@ -8,5 +8,7 @@
 /* Run one reconcile pass on the cluster state just read, which may be empty. `source` is as for
  * standby_reconcile(). Returns DRIVER_DONE, or how the copy has failed. */
 enum driver_outcome reconcile_pg_instance(struct instance *in, const struct copy *source);
+/* Return whether this copy is the primary, and Replication lets its standbys lack commits. */
+bool is_asynchronous_primary(const struct instance *in);
 
 #endif

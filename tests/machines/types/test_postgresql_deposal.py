@@ -226,6 +226,22 @@ def test_an_asynchronous_primary_that_waits_for_its_disk_is_not_killed(db: Datab
 
 
 @long
+def test_a_failing_health_check_does_not_kill_such_a_primary_either(db: Database) -> None:
+    primary, _, _ = make_asynchronous_without_restarts(db)
+    server = postmaster(primary)
+    db.set("CheckCommand=test ! -e /run/ill", "IsAlivePollInterval=1s")
+    try:
+        with frozen(primary):
+            primary.sh("touch /run/ill")
+            db.says(primary, "the server waits for its disk")
+            primary.sh("rm /run/ill")
+    finally:
+        db.set("CheckCommand=", "IsAlivePollInterval=60s")
+    assert_safe(db.whole()[0] is primary and postmaster(primary) == server,
+                "an asynchronous primary that only hung was killed")
+
+
+@long
 @pytest.mark.parametrize("cause", ["driver", "move", "stopped_server"])
 def test_an_asynchronous_primary_that_is_killed_for_a_hang_stays_primary(db: Database,
                                                                          cause: str) -> None:
