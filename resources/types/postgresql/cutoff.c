@@ -18,6 +18,7 @@ constexpr uint32_t DISTRUST_MS = 30000;
 struct login {
     struct session session;
     uint64_t begun_ms, reached_ms;
+    bool is_refused; /* At `reached_ms`. */
 };
 
 /* Static state is safe: each driver process serves one PostgreSQL instance. */
@@ -44,26 +45,32 @@ static void try_login(struct instance *in, struct login *l, unsigned copy)
         l->begun_ms = clock_boot_ms();
     enum sql_outcome outcome = sql_run(&l->session, conninfo, "", STEP_MS);
 
-    if (outcome == SQL_DONE || (outcome == SQL_UNREACHED && l->session.is_refused))
+    if (outcome == SQL_DONE || (outcome == SQL_UNREACHED && l->session.is_refused)) {
         l->reached_ms = clock_boot_ms();
+        l->is_refused = outcome != SQL_DONE;
+    }
     if (outcome != SQL_SILENT || elapsed_ms(l->begun_ms) > LOGIN_MS)
         sql_close(&l->session);
 }
 
-static bool reaches_only_standbys(struct instance *in)
+static bool is_cut_off(struct instance *in)
 {
     const struct view *v = &in->view;
     uint64_t others = rules_near_standbys(v) & ~COPY_BIT(v->self);
     bool is_in_doubt = in->report.role == ROLE_DETACHED ||
                        (in->report.role == ROLE_STANDBY && clock_boot_ms() < cutoff.distrusted_ms);
     bool has_received_wal = standby_wal_position() > cutoff.position;
+    /* A refusal is a fault only if commits wait for good. Any other primary goes on alone. */
+    bool is_awaited = instance_get_numeric_property(in, "Replication") == REPLICATION_STRICT &&
+                      v->copies[v->record.primary].report.waiting != 0;
 
     cutoff.position = standby_wal_position();
-    if (!is_in_doubt || has_received_wal || others == 0 || !rules_may_follow_primary(v) ||
-        v->record.standbys.quorum == 0) {
+    if (!is_in_doubt || has_received_wal || (others == 0 && !is_awaited) ||
+        !rules_may_follow_primary(v) || v->record.standbys.quorum == 0) {
         sql_close(&cutoff.primary.session);
         sql_close(&cutoff.standby.session);
         cutoff.primary.reached_ms = cutoff.stepped_ms = clock_boot_ms();
+        cutoff.primary.is_refused = false;
         return false;
     }
     if (elapsed_ms(cutoff.stepped_ms) >= STEP_EVERY_MS) {
@@ -71,19 +78,20 @@ static bool reaches_only_standbys(struct instance *in)
         try_login(in, &cutoff.primary, v->record.primary);
         do
             cutoff.turn = (cutoff.turn + 1) % v->count;
-        while ((others & COPY_BIT(cutoff.turn)) == 0);
-        if (elapsed_ms(cutoff.primary.reached_ms) >= STEP_EVERY_MS)
+        while (others != 0 && (others & COPY_BIT(cutoff.turn)) == 0);
+        if (others != 0 && elapsed_ms(cutoff.primary.reached_ms) >= STEP_EVERY_MS)
             try_login(in, &cutoff.standby, cutoff.turn);
     }
-    return elapsed_ms(cutoff.primary.reached_ms) > LOGIN_MS &&
-           elapsed_ms(cutoff.standby.reached_ms) < LOGIN_MS + ROUND_MS_MAX;
+    if (elapsed_ms(cutoff.primary.reached_ms) <= LOGIN_MS)
+        return is_awaited && cutoff.primary.is_refused;
+    return elapsed_ms(cutoff.standby.reached_ms) < LOGIN_MS + ROUND_MS_MAX;
 }
 
 void cutoff_reconcile(struct instance *in)
 {
     const struct view *v = &in->view;
 
-    in->report.is_cut_off = reaches_only_standbys(in);
+    in->report.is_cut_off = is_cut_off(in);
     if (in->report.is_cut_off != 0 && in->report.role == ROLE_DETACHED)
         cutoff.distrusted_ms = clock_boot_ms() + DISTRUST_MS;
     uint64_t round_ms = MIN(elapsed_ms(cutoff.observed_ms), ROUND_MS_MAX);
@@ -99,9 +107,10 @@ void cutoff_reconcile(struct instance *in)
     if (cutoff.blocked_ms <= instance_get_numeric_property(in, "HangTimeout") ||
         !v->copies[v->self].has_score)
         return;
-    driver_log("deposing the primary on %s: the standbys reach each other, but not the primary, so "
-               "it has been unable to commit for HangTimeout",
-               v->copies[v->record.primary].node);
+    driver_log(
+        "deposing the primary on %s: it refuses its standbys, or they reach only each other, so "
+        "it has been unable to commit for HangTimeout",
+        v->copies[v->record.primary].node);
     if (cluster_delete_score_of_primary(in))
         cutoff.blocked_ms = 0;
 }

@@ -1,5 +1,6 @@
-/* Lets the standbys depose a primary that they cannot reach, although they reach each other. The
- * primary's node may be unable to report that itself. Blocks for a fraction of a second. */
+/* Lets the standbys depose a primary that they cannot reach, although they reach each other, or a
+ * strict one that refuses them while its commits wait. The primary's node may be unable to report
+ * that itself. Blocks for a fraction of a second. */
 #ifndef HOLDFAST_RESOURCES_POSTGRESQL_CUTOFF_H
 #define HOLDFAST_RESOURCES_POSTGRESQL_CUTOFF_H
 

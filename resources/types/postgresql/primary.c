@@ -518,6 +518,7 @@ enum driver_outcome primary_reconcile(struct instance *in)
         update_replication_record(in);
     if (v->record.timeline != in->database.timeline || !query_primary_status(in, &f)) {
         reset_grace_periods(); /* Standbys need time to reconnect if the server has crashed. */
+        in->report.waiting &= !server_is_recovering(); /* Its refusals must not count: cutoff.h. */
         return DRIVER_DONE;
     }
     capture_wait_for_standbys(in, f.streaming | v->record.standbys.members |

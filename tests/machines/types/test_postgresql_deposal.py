@@ -326,13 +326,30 @@ def test_a_primary_that_loses_half_of_its_packets_is_replaced() -> None:
 
 # ---------------------------------------------------------------- a primary that refuses logins
 
+def take_sender() -> "psycopg2.extensions.connection | None":
+    with contextlib.suppress(psycopg2.Error):
+        return psycopg2.connect(f"host={ADDRESS} user=postgres replication=database")
+    return None
+
+
+@long
+@pytest.mark.parametrize("count", [2, 3])
+def test_a_strict_primary_that_refuses_its_standbys_is_replaced(count: int) -> None:
+    with database(count, "Replication=strict", f"HangTimeout={HANG_S}s") as db:
+        primary, *standbys = db.whole()
+        peers = ", ".join(node.address for node in standbys)
+        with filtered(primary, f"ip saddr {{ {peers} }} tcp dport 5432",
+                      f"ip daddr {{ {peers} }} tcp sport 5432"):
+            db.local(primary, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+            wait_for(lambda: db.sql("SELECT 1 FROM pg_stat_replication") == [], "none streams")
+            senders = db.outside.submit(lambda: list(iter(take_sender, None))).result()
+        wait_for_successor(db, primary)
+        assert senders and db.whole()[0] is not primary
+        assert any("deposing the primary" in db.log(node) for node in standbys)
+
+
 @long
 def test_a_quiet_primary_without_a_free_wal_sender_survives_a_short_cut() -> None:
-    def take_sender() -> "psycopg2.extensions.connection | None":
-        with contextlib.suppress(psycopg2.Error):
-            return psycopg2.connect(f"host={ADDRESS} user=postgres replication=database")
-        return None
-
     with database(3) as db:
         primary, *standbys = db.whole()
         before = db.record()["timeline"]
