@@ -239,6 +239,18 @@ static bool is_left_to_operator(void)
                       world.nodes[world.record.primary].archive_warning[0] != '\0');
 }
 
+/* A copy keeps WAL whose history it cannot tell: that of a directory which a rewind has left
+ * unusable, and files whose lineage the ledger does not know. */
+bool oracle_lets_operator_add_space(const struct node *n)
+{
+    const struct node *primary = &world.nodes[world.record.primary];
+    bool is_unknown = (lineage_count > 1 || world.epoch > 1) && n->archive_warning[0] != '\0' &&
+                      primary->archive_warning[0] != '\0';
+
+    return n != primary && primary->server.is_primary &&
+           excuse(EXCUSE_OTHER_HISTORY, was_forced && (n->is_half_rewound || is_unknown));
+}
+
 static bool has_archived_file(struct files *spool)
 {
     EACH_FILE(f, spool)

@@ -10,6 +10,9 @@
 #define CONSENT_WORDS "`holdfast attribute set accept-archive-gap-db=yes`"
 
 enum { PATIENCE_MS = 200000 };
+/* Answers are lost for this long after the healing. A command that went on losing them, and refused
+ * each second try, would stop a server without a cluster, too. */
+enum { LOSING_MS = 60000 };
 
 static struct files archived;
 static bool is_away, stays_away, has_two_destinations;
@@ -82,6 +85,13 @@ void repository_tick(void)
         readiness = 1;
     else if (world.is_healed)
         readiness = 0;
+    EACH_NODE (n) {
+        if (lasts(faulty_ms + PATIENCE_MS) || disk_has_room(n, CLONE_SEGMENTS) ||
+            !oracle_lets_operator_add_space(n))
+            continue;
+        disk_of(n)->capacity += 2 * CLONE_SEGMENTS;
+        trace(n, "the operator adds space");
+    }
     if (readiness > 0)
         act_as_operator();
 }
@@ -120,7 +130,7 @@ bool repository_store(const struct node *n, struct file_name name, struct conten
         f->inode->contents = contents;
     }
     f->status = is_away ? STATUS_READY : STATUS_DONE;
-    return !is_away && !(is_driver && chance(lost_answers));
+    return !is_away && !(is_driver && chance(lost_answers) && lasts(faulty_ms + LOSING_MS));
 }
 
 /* History files come first. */

@@ -81,6 +81,8 @@ void oracle_on_full_disk(const struct node *n);
 /* Get what is not well yet with the archive after the healing; NULL if all is. */
 const char *oracle_archive_complaint(void);
 void oracle_on_lineage(bool is_forced);
+/* Return whether the manual leaves it to the operator to make room for a clone of `n`. */
+bool oracle_lets_operator_add_space(const struct node *n);
 /* Return whether the archive has another lineage's file under a name of the primary's history, so
  * that only an operator can help. */
 bool oracle_archive_is_blocked(void);

@@ -180,7 +180,7 @@ static void begin_lineage(const struct instance *in, struct ledger *l)
 
 /* Bring the ledger as far as this copy's unfinished promotion allows, which is the parent timeline.
  * One handover may follow another for long, while the disks fill with files that are not owed yet.
- */
+ * A full disk may also stop a forced primary before the ledger has entered its lineage. */
 static void follow_promotion(struct instance *in, struct ledger *l)
 {
     const struct record *r = &in->view.record;
@@ -191,7 +191,8 @@ static void follow_promotion(struct instance *in, struct ledger *l)
 
     if (l->system == 0 || l->system != in->database.system || r->primary != in->view.self ||
         (r->lineage != in->database.lineage && !is_stuck) || rules_record_is_outdated(&in->view) ||
-        (r->timeline != 0 && r->handover.timeline == 0) || parent == 0 || parent < l->since)
+        (r->timeline != 0 && r->handover.timeline == 0 && l->lineage == r->lineage) ||
+        parent == 0 || parent < l->since)
         return;
     if (l->lineage != r->lineage)
         begin_lineage(in, l);
