@@ -1,4 +1,4 @@
-/* What the cluster knows of a virtual machine's files in StatePath. The numbers are stored. */
+/* The cluster's record of a virtual machine's files in StatePath. The numbers are stored. */
 #ifndef HOLDFAST_BASE_GUEST_FILES_H
 #define HOLDFAST_BASE_GUEST_FILES_H
 

@@ -49,9 +49,9 @@ enum row_scope {
 enum check_cost {
     COST_BATCH,   /* One process serves many jobs, which become due together. */
     COST_PROCESS, /* A job is a process. One is started each second for each urgency. */
-    COST_CALL,    /* A job calls another node. Likewise, but apart from the processes. */
-    COST_PROBE,   /* Likewise for the probes of agents and scripts, */
-    COST_SYNC,    /* and for the tasks that keep libvirt's copies of guests up to date. */
+    COST_CALL,    /* A job calls another node. Calls have the same limit, counted apart. */
+    COST_PROBE,   /* Probes of agents and scripts have that limit, too. */
+    COST_SYNC,    /* Tasks that update libvirt's copies of guests have that limit, too. */
     COST_COUNT
 };
 

@@ -84,7 +84,7 @@ bool guest_add_undo_record(const struct guest *g, enum undo_kind kind);
 
 /* Get a handle for the guest's files in `state_path`; `dir` is "" if that is "". */
 struct state guest_state_in(const struct guest *g, const char *state_path);
-/* Likewise, for the StatePath of `properties`. */
+/* Get a handle for the guest's files in the StatePath of `properties`. */
 struct state guest_state_dir(const struct guest *g, const struct value *properties);
 /* Create the guest's directory in the StatePath of `properties`, but never StatePath itself.
  * Returns false, with errno, if the guest needs that directory and it is still missing. */

@@ -10,7 +10,7 @@
 
 #include "resources/types/vm/guest.h"
 
-/* These three need a guest that was looked up. */
+/* The caller of the next three functions must have called guest_look_up(). */
 bool managed_save_exists(const struct guest *g);
 void managed_save_remove_if_outdated(const struct guest *g);
 /* Refuse a start that would abandon an image which no driver has taken over. Nothing shows whether
