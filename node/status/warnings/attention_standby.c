@@ -294,6 +294,9 @@ static void warn_of_guest_definitions(const struct finder *f, const struct node 
             item = attention_add_for_object(f, ATTENTION_DEFINITION_UNSYNCED, n->id, n->name);
             item->text = arena_printf(f->a, "on node %s, guest %s: %s", n->name, r->name,
                                       all->items[i].text);
+        } else if (strstr(item->text, all->items[i].text) == nullptr && strlen(item->text) < 2000) {
+            item->text =
+                arena_printf(f->a, "%s. Guest %s: %s", item->text, r->name, all->items[i].text);
         }
         attention_names_add(&item->names, r->name);
     }

@@ -214,6 +214,19 @@ static void add_defect(const char *resource, struct check_result defect)
     check_record_publish(checks);
 }
 
+Test(attention_group, the_fault_of_one_guest_does_not_hide_that_of_another)
+{
+    static const char *const names[] = {"mail", "wiki"}, *const texts[] = {"undone", "refused"};
+
+    for (unsigned i = 0; i < 2; i++) {
+        care_group(&t, names[i], nullptr, 0);
+        add_defect(names[i], (struct check_result){.check = CHECK_DEFINITIONS,
+                                                   .kind = RESULT_FACT,
+                                                   .text = (char *)texts[i]});
+    }
+    care_expect(&t, "definition-unsynced:2", "guest mail: undone. Guest wiki: refused");
+}
+
 Test(attention_group, each_reason_of_an_unfit_standby_is_named)
 {
     static const struct check_result defects[] = {
