@@ -118,16 +118,6 @@ static void check_on_possible_owners(struct guest_call *call, const struct resou
 
 /* ---------------------------------------------------------------- the text */
 
-static void warn_of_saved_state(struct guest_call *call, const struct resource *r)
-{
-    const struct held_guest *h = resource_held_guest(r);
-
-    if (h != NULL && strcmp(h->domain, call->cmd.guest.facts.domain) != 0 &&
-        resource_text_property(r, "StatePath")[0] != '\0')
-        guest_call_warn(call, "a state that was saved under the name %s will not be resumed",
-                        h->domain);
-}
-
 void guest_call_store_version(struct guest_call *call, const struct resource *r, const char *xml)
 {
     const struct held_guest *h = resource_held_guest(r);
@@ -145,7 +135,6 @@ void guest_call_store_version(struct guest_call *call, const struct resource *r,
     cmd->guest.base = resource_definition_version(r);
     if (guest_call_refuse_if_invalid(call))
         return;
-    warn_of_saved_state(call, r);
     if (repeats_newest_version(call, r))
         submit_or_only_answer(call, r);
     else
