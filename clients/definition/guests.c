@@ -5,6 +5,7 @@
 #include "base/secret.h"
 #include "clients/definition/calls.h"
 #include "clients/definition/entry.h"
+#include "resources/schema/given_vm.h"
 #include "resources/schema/types.h"
 
 static bool is_denial(uint32_t code)
@@ -124,9 +125,34 @@ static bool plan_changes_checking_nodes(const struct plan *plan, const struct st
     return false;
 }
 
+/* Return whether `step` deletes a running guest whose stop may save it, so that the cluster would
+ * refuse the step. A dry run does not show that. Below level 8, no guest has a `state_directory`.
+ */
+static bool deletes_guest_that_saves(const struct step *step, const struct cluster_answers *answers)
+{
+    if (strcmp(step->method, "resource.delete") != 0 || step->type == nullptr ||
+        !type_is_guest(type_find(step->type)) || value_is_true(&step->params, "discard_state"))
+        return false;
+    const struct value *guest = tree_find_named(
+        value_get(tree_find_named(&answers->groups, step->group), "resources"), step->name);
+    const struct value *properties = value_get(guest, "properties");
+    const char *state = value_text(guest, "state");
+
+    return value_text(guest, "state_directory")[0] != '\0' && strcmp(state, "Offline") != 0 &&
+           strcmp(state, "Failed") != 0 && value_text(properties, "StatePath")[0] != '\0' &&
+           type_get_dword(type_find(step->type), properties, "OfflineAction") == ACTION_SAVE;
+}
+
 bool check_guest_steps(struct remote *r, struct planned *p, const struct cluster_answers *answers)
 {
     for (const struct step *s = p->plan.steps; s < p->plan.steps + p->plan.step_count; s++) {
+        if (deletes_guest_that_saves(s, answers)) {
+            r->refuse(r, format_step_location(r, p, s), ERROR_INVALID_STATE,
+                      "the guest runs, and its stop would save memory that the deletion loses",
+                      "take it offline with --set vm=shut-down first, or add --discard-state (in "
+                      "programs: discard_state)");
+            return false;
+        }
         if (!step_defines_guest(s))
             continue;
         const struct value guest = tree_find_sorted(&answers->guests, s->name);

@@ -39,6 +39,9 @@ def refusal(vm, *words):
 
 def test_a_saved_guest_is_shown_as_saved_and_keeps_its_memory(nodes, vm):
     n1, n2 = nodes
+    assert "--discard-state" in refusal(vm, "group", "delete", vm.group, "--with-resources",
+                                        "--yes")
+    assert n1.ask("group", "show", vm.group)["state"] == "Online"
     assert "Offline (saved) on n1" in vm.call("offline", "--wait").stdout
     for words in ("status", "group list", "resource list", "guest list", "watch --once",
                   f"group show {vm.group}", f"why {vm.group}"):
@@ -58,6 +61,13 @@ def test_a_saved_guest_is_shown_as_saved_and_keeps_its_memory(nodes, vm):
     for kind, name in ("group", vm.group), ("resource", vm.name):
         assert "no memory to save" in refusal(vm, kind, "offline", name, "--set", "vm=save")
     vm.move(n1, "save")
+
+
+@long
+def test_a_group_is_deleted_with_a_running_guest_that_its_stop_does_not_save(vm):
+    vm.set("OfflineAction=turn-off")
+    vm.n1.holdfast("group", "delete", vm.group, "--with-resources", "--yes")
+    assert vm.n1.ask("group", "show", vm.group) is None
 
 
 @long
