@@ -60,12 +60,21 @@ bool launch_lacks_directory(const struct launch *l, const struct resumption *r)
                         d->state_paths->items[0].str[0] == '/');
     bool has_records = l->kept.path != nullptr && !l->kept.has_gap;
 
-    return is_recorded && r->unseen != nullptr && r->source == nullptr &&
-           (!has_records || l->guest->files == GUEST_FILES_SAVED);
+    return l->kept.stray != nullptr ||
+           (is_recorded && r->unseen != nullptr && r->source == nullptr &&
+            (!has_records || l->guest->files == GUEST_FILES_SAVED));
 }
 
-enum driver_outcome launch_refuse_unseen_directory(const struct resumption *r)
+enum driver_outcome launch_refuse_unseen_directory(const struct launch *l,
+                                                   const struct resumption *r)
 {
+    if (l->kept.stray != nullptr)
+        return driver_set_answer(
+            DRIVER_NOWHERE, ERROR_INVALID_STATE,
+            "%s is from before the cluster was restored or rebuilt, and may have the "
+            "guest's UEFI variables, TPM state and newest disks; move it into "
+            "StatePath to boot with these, or remove it",
+            l->kept.stray);
     return driver_set_answer(DRIVER_NOT_HERE, ERROR_NOT_FOUND,
                              "this node does not see the guest's directory %s; mount its storage. "
                              "If that is lost, create the directory: the guest then boots without "

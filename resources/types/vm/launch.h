@@ -16,10 +16,12 @@ struct launch {
 /* Read the XML definition and the device record of a guest after its lookup. Changes nothing. */
 struct launch launch_read_definition(const struct resumption *r);
 /* Return whether the cluster knows of a directory that `r->unseen` may be, and this node has found
- * neither the guest's state nor its newest records elsewhere: invariant 2 of resumption.h. */
+ * neither the guest's state nor its newest records elsewhere: invariant 2 of resumption.h. Also
+ * true if the records are in a directory that the cluster does not know. */
 bool launch_lacks_directory(const struct launch *l, const struct resumption *r);
 /* Refuse a start for that reason. */
-enum driver_outcome launch_refuse_unseen_directory(const struct resumption *r);
+enum driver_outcome launch_refuse_unseen_directory(const struct launch *l,
+                                                   const struct resumption *r);
 /* Return whether the cluster has last run the guest on another node. */
 bool launch_follows_run_elsewhere(const struct launch *l);
 /* Get the XML for a boot: the definition, with the recorded devices, UUID and MAC addresses. NULL

@@ -208,9 +208,9 @@ static enum driver_outcome check_keeps_overlays(const struct launch *l)
 static bool report_if_directory_unseen(const struct launch *l, const struct resumption *from)
 {
     if (!launch_lacks_directory(l, from) ||
-        driver_provider_may_create(l->guest->driver, from->unseen))
+        (l->kept.stray == nullptr && driver_provider_may_create(l->guest->driver, from->unseen)))
         return false;
-    launch_refuse_unseen_directory(from);
+    launch_refuse_unseen_directory(l, from);
     return true;
 }
 

@@ -408,8 +408,9 @@ static void skip_saved_state(struct start *s)
 static enum driver_outcome read_definition_and_records(struct start *s)
 {
     s->launch = launch_read_definition(&s->from);
-    return launch_lacks_directory(&s->launch, &s->from) ? launch_refuse_unseen_directory(&s->from)
-                                                        : DRIVER_DONE;
+    return launch_lacks_directory(&s->launch, &s->from)
+               ? launch_refuse_unseen_directory(&s->launch, &s->from)
+               : DRIVER_DONE;
 }
 
 /* An operator has replaced the directory, or has removed files from it. */

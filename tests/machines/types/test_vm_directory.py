@@ -2,10 +2,12 @@
 import contextlib
 import uuid
 
+import hosts
 import pytest
 from guests import LIBVIRT, give_libvirt, why_no_guests, with_uefi
-from hosts import cluster, wait_for
-from vms import vm_maker
+from held_back import PREVIOUS
+from hosts import DATA, cluster, wait_for
+from vms import Vm, vm_maker, while_all_are_stopped
 
 pytestmark = [pytest.mark.safety,
               pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())]
@@ -14,9 +16,9 @@ long = pytest.mark.long
 
 @pytest.fixture(scope="module")
 def nodes():
-    with cluster(2) as hosts:
-        give_libvirt(hosts)
-        yield hosts
+    with cluster(2) as made:
+        give_libvirt(made)
+        yield made
 
 
 @pytest.fixture
@@ -140,3 +142,32 @@ def test_a_new_resource_does_not_resume_the_memory_of_a_deleted_one(new_vm):
     vm.n1.holdfast("resource", "create", f"{vm.group}/{vm.name}", "--type", "vm", *vm.properties)
     vm.online()
     assert vm.boots() == 2
+
+
+@long
+def test_a_backup_from_the_previous_level_does_not_give_a_guest_blank_variables(monkeypatch):
+    config = hosts.config
+    monkeypatch.setattr(hosts, "config", lambda *given: config(*given).replace(
+        "[node]\n", f"[node]\nfunctional_level = {PREVIOUS}\n"))
+    with cluster(1) as nodes:
+        (n1,) = nodes
+        give_libvirt(nodes)
+        vm = Vm(nodes, changes=with_uefi(n1))
+        vm.must("online")
+        write_variables(vm, n1, "first")
+        vm.offline("turn-off")
+        while_all_are_stopped(nodes, f"""tar -C / -cf /var/backup.tar {DATA[1:]}
+                                         sed -i /^functional_level/d /etc/holdfast/holdfast.conf""")
+        wait_for(lambda: n1.succeeds("holdfast cluster update-level"), "the level rises", 60)
+        vm.must("online")
+        vm.offline("turn-off")
+        while_all_are_stopped(nodes, f"rm -r {DATA}; tar -C / -xpf /var/backup.tar")
+        n1.sh(f"rm -f {LIBVIRT}/lib/libvirt/qemu/nvram/*")  # As on a node that never ran the guest.
+
+        assert n1.ask("cluster", "get")["level"] == PREVIOUS
+        assert "move it into StatePath" in " ".join(vm.refuses("online").split())
+        wait_for(lambda: n1.succeeds("holdfast cluster update-level"), "the level rises", 60)
+        assert "move it into StatePath" in " ".join(vm.refuses("online").split())
+        n1.sh(f"mv {vm.state_path}/*/*.kept-* {vm.state_path}")
+        vm.must("online")
+        assert variables(vm, n1) == "first"

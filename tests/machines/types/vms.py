@@ -144,6 +144,17 @@ def libvirt_hangs(host):
         signal_libvirt(host, "CONT")
 
 
+def while_all_are_stopped(hosts, script):
+    hosts[0].holdfast("cluster", "stop", "--yes")
+    for host in hosts:
+        host.sh("systemctl stop holdfastd")
+    for host in hosts:
+        host.sh(script)
+        host.start()
+    hosts[0].holdfast("wait", "nodes", "--timeout", "120")
+    hosts[0].holdfast("cluster", "start")
+
+
 def wait_for_lock(vm, job):
     """`job` is a part of the lock's reason; None waits until the driver has no lock."""
     def holds():

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "resources/types/vm/file.h"
 
 struct newest {
@@ -70,6 +71,25 @@ static struct newest find_in_all_dirs(const struct resumption *r, const char *uu
     return n;
 }
 
+static const char *find_stray(const struct resumption *r, const char *uuid)
+{
+    const struct guest *g = r->guest;
+    struct arena *a = &g->driver->call;
+    const char *path = driver_text(g->driver, "StatePath");
+    const char *prefix = arena_printf(a, GUEST_DIRECTORY_PREFIX "%" PRIu64 "-", g->driver->id);
+    DIR *directory = opendir(path);
+    struct newest n = {};
+
+    if (directory == nullptr)
+        return nullptr;
+    for (const struct dirent *e; (e = readdir(directory)) != nullptr;)
+        if (text_starts_with(e->d_name, prefix) &&
+            (g->directory == nullptr || strcmp(e->d_name, g->directory) != 0))
+            find_newest_boot_dir(g, uuid, arena_printf(a, "%s/%s", path, e->d_name), &n);
+    closedir(directory);
+    return n.path;
+}
+
 /* The search by UUID reads the records of all guests that share a directory, so it comes second. */
 struct kept boot_state_dir_find(const struct resumption *r, const char *uuid)
 {
@@ -84,7 +104,8 @@ struct kept boot_state_dir_find(const struct resumption *r, const char *uuid)
     return (struct kept){.path = n.path,
                          .former_name = is_renamed ? n.name : nullptr,
                          .has_gap = n.token < r->ran_token ||
-                                    (n.run != 0 ? n.run < d->last_run : n.parent == d->dir)};
+                                    (n.run != 0 ? n.run < d->last_run : n.parent == d->dir),
+                         .stray = n.path == nullptr ? find_stray(r, uuid) : nullptr};
 }
 
 /* Before the first run, the resource's id stands for RUN: a later hand-over gets another name. */

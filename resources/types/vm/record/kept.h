@@ -24,6 +24,9 @@ struct kept {
     const char *path;        /* NULL: there is no such directory. */
     const char *former_name; /* The guest's name when it last ran, if it has another now. */
     bool has_gap;            /* The guest may have run since the directory was written. */
+    /* Without `path`: such a directory of this guest and resource id in a guest's directory that
+     * the cluster does not know, as after the restore of a backup from level 7; NULL: none. */
+    const char *stray;
 };
 
 /* Find the guest's newest directory with its device record and firmware state. A guest that was
