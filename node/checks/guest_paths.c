@@ -1,12 +1,15 @@
 #include "node/checks/guest_paths.h"
 
 #include "base/format/xml.h"
+#include "groupmgr/state/resources/double_run.h"
+#include "groupmgr/state/snapshot/state_paths.h"
 
 #define LIBVIRT_DIR "/var/lib/libvirt/qemu/"
 
 struct list {
     const struct guest_path *first;
     struct arena *arena;
+    bool is_live; /* The XML is that of the running guest. */
 };
 
 bool path_uses_conflict(enum path_use a, enum path_use b)
@@ -19,9 +22,12 @@ static void add_path(struct list *l, const char *name, enum path_use use)
 {
     if (name[0] == '\0')
         return;
+    for (const struct guest_path *p = l->first; l->is_live && p != nullptr; p = p->next)
+        if (p->use == use && strcmp(p->name, name) == 0)
+            return;
     struct guest_path *path = arena_alloc(l->arena, sizeof *path);
 
-    *path = (struct guest_path){arena_strdup(l->arena, name), use, l->first};
+    *path = (struct guest_path){arena_strdup(l->arena, name), use, l->is_live, l->first};
     l->first = path;
 }
 
@@ -85,7 +91,8 @@ static void add_uefi_variables(struct list *l, const struct xml *os, const char 
     add_path(l, xml_get(xml_find(os, "varstore"), "path"), PATH_WRITTEN);
     if (xml_is(xml_find(os, "loader"), "readonly", "no")) /* The loader has the variables. */
         add_path(l, xml_text(xml_find(os, "loader")), PATH_WRITTEN);
-    if (l->first != before || (!xml_is(os, "firmware", "efi") && xml_find(os, "loader") == nullptr))
+    if (l->first != before || l->is_live ||
+        (!xml_is(os, "firmware", "efi") && xml_find(os, "loader") == nullptr))
         return;
     add_path(l, arena_printf(os->arena, LIBVIRT_DIR "nvram/%s_VARS.fd", guest), PATH_WRITTEN);
     add_path(l, arena_printf(os->arena, LIBVIRT_DIR "nvram/%s_VARS.qcow2", guest), PATH_WRITTEN);
@@ -93,11 +100,11 @@ static void add_uefi_variables(struct list *l, const struct xml *os, const char 
     add_path(l, arena_printf(os->arena, LIBVIRT_DIR "varstore/%s.json", guest), PATH_WRITTEN);
 }
 
-const struct guest_path *guest_paths_read(const char *xml, struct arena *a)
+/* Put the paths of `xml` before those of `l`. */
+static const struct guest_path *read_paths(struct list l, const char *xml)
 {
     [[gnu::cleanup(arena_release)]] struct arena tree = {};
     const struct xml *domain = xml_parse(xml, &tree, nullptr);
-    struct list l = {.arena = a};
 
     add_uefi_variables(&l, xml_find(domain, "os"), xml_text(xml_find(domain, "name")));
     /* The default directory of a TPM is named after the UUID, which is unique. */
@@ -113,6 +120,20 @@ const struct guest_path *guest_paths_read(const char *xml, struct arena *a)
     return l.first;
 }
 
+const struct guest_path *guest_paths_read(const char *xml, struct arena *a)
+{
+    return read_paths((struct list){.arena = a}, xml);
+}
+
+/* Return whether the guest may still have, or may resume with, the storage of its last run. */
+static bool keeps_storage_open(const struct resource *r)
+{
+    if (r->state == RESOURCE_ONLINE_PENDING && r->group->operation.kind == OPERATION_MOVE)
+        return true;
+    return r->state == RESOURCE_ONLINE || r->state == RESOURCE_OFFLINE_PENDING || r->continues ||
+           resource_may_still_run(r) || resource_guest_files(r) == GUEST_FILES_SAVED;
+}
+
 const struct guest_path *guest_paths_of(const struct resource *r)
 {
     const struct held_guest *h = r != nullptr ? resource_held_guest(r) : nullptr;
@@ -125,6 +146,12 @@ const struct guest_path *guest_paths_of(const struct resource *r)
         arena_release(&cache->arena);
         cache->version = held_guest_newest(h)->number;
         cache->first = guest_paths_read(held_guest_newest(h)->xml, &cache->arena);
+        if (h->storage != nullptr)
+            cache->first = read_paths((struct list){cache->first, &cache->arena, true}, h->storage);
     }
-    return cache->first;
+    const struct guest_path *first = cache->first;
+
+    while (first != nullptr && first->is_only_open && !keeps_storage_open(r))
+        first = first->next;
+    return first;
 }

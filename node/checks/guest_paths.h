@@ -1,5 +1,5 @@
-/* Lists the storage that the definition of a held guest names: disks, their backing files, UEFI
- * variables and TPM state. A backing file that only an image's header names is not seen. */
+/* Lists the storage of a held guest: disks, their backing files, UEFI variables and TPM state. That
+ * is what its definition names, and what it has open as long as it keeps its memory. */
 #ifndef HOLDFAST_NODE_CHECKS_GUEST_PATHS_H
 #define HOLDFAST_NODE_CHECKS_GUEST_PATHS_H
 
@@ -15,6 +15,7 @@ enum path_use {
 struct guest_path {
     const char *name; /* A file, a device, "volume POOL/NAME" or "PROTOCOL://HOST/NAME". */
     enum path_use use;
+    bool is_only_open; /* The guest has it open, but its definition does not name it. */
     const struct guest_path *next;
 };
 

@@ -177,6 +177,11 @@ static const char *describe_path(const struct claimant *one, const struct claima
                             "guest %s uses %s, which a resource of group %s holds: give each its "
                             "own, or reserve it with a `disk` in the guest's group",
                             one->resource->name, one->path->name, other->group->name);
+    if (other->path->is_only_open)
+        return arena_printf(a,
+                            "guest %s has %s open, although its definition does not name it: "
+                            "detach it from that guest, or shut that guest down",
+                            other->resource->name, other->path->name);
     return arena_printf(a,
                         "guests %s and %s both use %s, and one writes to it: give each its own, or "
                         "mark a shared disk as <shareable/> in both",

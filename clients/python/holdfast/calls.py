@@ -920,12 +920,14 @@ class GuestCalls(Family[Read, Changed]):
         force: bool | None = None,
         give_up: bool | None = None,
         files: int | None = None,
+        storage: str | None = None,
     ) -> Changed:
         return self._change("guest.claim", {
             "resource": resource,
             "force": force,
             "give_up": give_up,
             "files": files,
+            "storage": storage,
         })
 
     def hand_in(self, resource: int, base: int, xml: str) -> Changed:

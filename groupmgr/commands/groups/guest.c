@@ -290,6 +290,10 @@ uint32_t apply_guest_claim(struct cluster *c, const struct command *cmd, struct 
     if (owner->node.id != cmd->guest.node)
         return refuse(reply, ERROR_NOT_OWNER, "%.120s belongs to %.120s", r->resource.name,
                       owner->node.name);
+    if (cmd->guest.storage != nullptr) {
+        guest_set_storage(c, r, cmd->guest.storage);
+        return 0;
+    }
     if (former != NULL && former != owner && former->node.state != NODE_DOWN && !cmd->guest.force)
         return refuse(reply, ERROR_BUSY, "%.100s has yet to hand in its edits of %.100s",
                       former->node.name, r->resource.name);

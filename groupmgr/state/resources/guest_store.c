@@ -148,6 +148,14 @@ void guest_set_defined_on(struct cluster *c, struct resource_record *r, uint32_t
     note_change(c, r);
 }
 
+void guest_set_storage(struct cluster *c, struct resource_record *r, const char *xml)
+{
+    free(r->held->storage);
+    r->held->storage = xstrdup(xml);
+    r->held->path_cache.version = 0;
+    note_change(c, r);
+}
+
 void guest_set_released(struct cluster *c, struct resource_record *r, bool is_released)
 {
     if (is_released == resource_is_released_guest(&r->resource))
@@ -172,6 +180,7 @@ void held_guest_free(struct held_guest *h)
     }
     free(h->domain);
     free(h->macs);
+    free(h->storage);
     arena_release(&h->path_cache.arena);
     free(h);
 }
@@ -204,6 +213,7 @@ static void guest_fields(const void *object, struct field_writer *w)
     field_uint(w, "defined_on", h->defined_on);
     field_uint(w, "claimed", h->claimed_index);
     field_bool(w, "released", h->is_released);
+    field_str(w, "storage", h->storage);
 }
 
 uint64_t held_guest_digest(struct held_guest *h)
@@ -224,6 +234,7 @@ struct held_guest held_guest_without_xml(const struct held_guest *h)
 
     for (unsigned i = 0; i < bare.version_count; i++)
         bare.versions[i].xml = (char *)"";
+    bare.storage = nullptr;
     return bare;
 }
 
@@ -288,6 +299,7 @@ void held_guest_read(struct field_reader *reader, struct resource_record *record
     h->defined_on = read_u32(&r, "defined_on");
     h->claimed_index = read_uint(&r, "claimed", c->index);
     h->is_released = read_bool(&r, "released");
+    h->storage = xstrdup(read_str(&r, "storage"));
     if (is_sound && fields_end(&r) && (h->defined_on == 0 || find_node(c, h->defined_on) != NULL)) {
         record->held = h;
         return;

@@ -14,6 +14,8 @@ void guest_add_version(struct cluster *c, struct resource_record *r, const char 
                        const struct guest_facts *facts, const char *by);
 /* Record that `node` has the definition of the held guest `r` that counts; 0: no node has. */
 void guest_set_defined_on(struct cluster *c, struct resource_record *r, uint32_t node);
+/* Make a copy of `xml` the `storage` of the held guest `r`. */
+void guest_set_storage(struct cluster *c, struct resource_record *r, const char *xml);
 /* Begin or end the release of `r`. To end one, `r` may be any resource. */
 void guest_set_released(struct cluster *c, struct resource_record *r, bool is_released);
 /* Take the definition of `r`, which may be any resource, from a node whose id goes out of use. */

@@ -47,6 +47,9 @@ struct held_guest {
     char (*macs)[GUEST_MAC_CHARS + 1]; /* In lower case, with five colons. */
     unsigned mac_count;
     uint32_t memory_mib;
+    /* The storage that the guest had open when it last ran, as a <domain> that the owner's driver
+     * has cut from the live XML; NULL: unknown. A new version does not take a disk from QEMU. */
+    char *storage;
     uint32_t defined_on;    /* The node whose libvirt has the definition that counts; 0: none. */
     uint64_t claimed_index; /* The command with which that node has last claimed it. */
     /* The guest was handed back to libvirt. The resource is OfflinePending, and that stop leaves

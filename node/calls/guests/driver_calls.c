@@ -33,6 +33,8 @@ static void answer_local(struct guest_call *call, const struct resource *r)
     sink_kv_str(s, "owner", node_name_or_empty(c, r->group->owner));
     sink_kv_bool(s, "released", resource_is_released_guest(r));
     sink_kv_uint(s, "files", resource_guest_files(r));
+    if (h != nullptr && cluster_level(c) >= GUEST_FILES_LEVEL)
+        sink_kv_str(s, "storage", h->storage != nullptr ? h->storage : "");
     guest_call_answer(call, &result);
 }
 
@@ -53,8 +55,10 @@ static void submit_claim(struct guest_call *call, const struct resource *)
     cmd->guest.node = call->api->config.self;
     cmd->guest.force = value_is_true(call->params, "force");
     cmd->guest.gives_up = value_is_true(call->params, "give_up");
-    if (cluster_level(api_cluster(call->api)) >= GUEST_FILES_LEVEL)
+    if (cluster_level(api_cluster(call->api)) >= GUEST_FILES_LEVEL) {
         value_get_u32(call->params, "files", &cmd->guest.files);
+        cmd->guest.storage = value_text_or(call->params, "storage", GUEST_XML_BYTES_MAX, nullptr);
+    }
     cmd->guest.base = cmd->guest.gives_up ? cluster_index(api_cluster(call->api)) : 0;
     guest_call_submit(call);
 }

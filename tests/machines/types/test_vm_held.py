@@ -7,7 +7,7 @@ import pytest
 from guests import (LIBVIRT, SHARED, despite_the_cluster, give_libvirt, give_swtpm, start_libvirt,
                     why_no_guests, with_uefi)
 from hosts import DATA, cluster, wait_for
-from vms import libvirt_hangs, vm_maker, wait_for_lock
+from vms import libvirt_hangs, vm_maker, wait_for_lock, while_all_are_stopped
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(bool(why_no_guests()), reason=why_no_guests())]
@@ -132,12 +132,39 @@ def test_a_guest_does_not_start_while_another_has_attached_its_disk(nodes, new_v
     n1.sh(f"rm {DATA}/definitions/*/lost-edit.xml")  # Its warning would outlast this test.
 
     second.virsh(f"attach-disk {second.name} {first.image} vdb --subdriver qcow2 --live")
+    wait_for(lambda: first.image in definition(second), "the definition has the disk", 60)
     wait_for(lambda: any(f"both use {first.image}" in text for text in warnings(first)),
              "the status names the disk", 60)
     first.move(n2)
     assert f"and {second.name} both use {first.image}" in " ".join(first.refuses("online").split())
     assert first.places() == []
     second.offline("turn-off")
+    first.online()
+
+
+@pytest.mark.safety
+def test_a_disk_that_a_guest_has_open_stays_its_own_without_its_definition(nodes, new_vm):
+    n1, n2 = nodes
+    first, second = new_vm(), new_vm()
+    for vm in first, second:
+        adopt(vm)
+    first.online()
+    first.virsh(f"detach-disk {first.name} hda --config")
+    wait_for(lambda: first.image not in definition(first), "the definition lacks it", 60)
+    n1.write("/tmp/new.xml", definition(second).replace(second.image, first.image))
+    apply = ("holdfast", "guest", "apply", second.name, "/tmp/new.xml")
+
+    def is_refused():
+        said = " ".join(n1.machine.try_run(*apply).stderr.split())
+        return f"guest {first.name} has {first.image} open" in said
+    assert is_refused()
+    first.offline("save")
+    assert is_refused()
+    first.must("online", "--node", "n2")
+    assert is_refused() and disks(first, n2)["hda"] == first.image
+    first.offline("turn-off")
+    n1.machine.run(*apply)
+    second.online()
     first.online()
 
 
@@ -480,17 +507,6 @@ def test_an_edit_right_after_a_live_migration_counts(nodes, new_vm):
         vm.move(n2, "live-migrate")
         virsh_edit(vm, n2, ">2048<", ">8192<")
     wait_for(lambda: ">8192<" in definition(vm), "the edit counts", 30)
-
-
-def while_all_are_stopped(hosts, script):
-    hosts[0].holdfast("cluster", "stop", "--yes")
-    for host in hosts:
-        host.sh("systemctl stop holdfastd")
-    for host in hosts:
-        host.sh(script)
-        host.start()
-    hosts[0].holdfast("wait", "nodes", "--timeout", "120")
-    hosts[0].holdfast("cluster", "start")
 
 
 def test_a_restored_cluster_does_not_boot_the_disk_of_its_old_definition(all_nodes, vm):

@@ -202,6 +202,38 @@ Test(guest_paths, only_a_disk_that_is_there_for_the_guest_may_have_its_device)
         strstr(reply.detail, "mail uses /dev/disk/by-label/lun, which a resource of group two"));
 }
 
+static void report_storage(const char *xml)
+{
+    const struct resource *r = cluster_resource_by_name(t.cluster, "mail");
+
+    care_apply(&t, &(struct command){
+                       .kind = COMMAND_GUEST_CLAIM,
+                       .guest = {.resource = r->id, .node = r->group->owner, .storage = xml}});
+}
+
+Test(guest_paths, a_removed_disk_is_claimed_until_the_guest_has_let_go_of_it)
+{
+    store("mail", IMAGE(""));
+    order(COMMAND_GROUP_ONLINE, "one");
+    report_storage("<domain>" IMAGE("") "</domain>");
+    care_report(&t, "mail", REPORT_ONLINE, nullptr);
+    store("mail", "");
+    cr_expect(is_refused(definition("copy", IMAGE(""))));
+    store("copy", IMAGE(""));
+    order(COMMAND_GROUP_ONLINE, "two");
+    cr_assert_not_null(obstacle_to_start("copy"));
+    cr_expect(strstr(obstacle_to_start("copy"), "guest mail has /a open"));
+    report_storage("<domain/>");
+    cr_expect_null(obstacle_to_start("copy"));
+
+    report_storage("<domain>" IMAGE("") "</domain>");
+    order(COMMAND_GROUP_OFFLINE, "one");
+    cr_expect_not_null(obstacle_to_start("copy"));
+    care_report(&t, "mail", REPORT_OFFLINE, nullptr);
+    order(COMMAND_GROUP_ONLINE, "one");
+    cr_expect_null(obstacle_to_start("mail"));
+}
+
 Test(guest_paths, stored_duplicates_can_be_edited_and_start_one_at_a_time)
 {
     store("mail", IMAGE(""));

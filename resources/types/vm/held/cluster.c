@@ -34,6 +34,7 @@ static struct held_answer call(const char *method, struct message *params, struc
                  .xml = value_text_or(answer.result, "xml", SIZE_MAX, ""),
                  .defined_on = value_text_or(answer.result, "defined_on", SIZE_MAX, ""),
                  .files = (enum guest_files)value_number(answer.result, "files"),
+                 .storage = value_text_or(answer.result, "storage", SIZE_MAX, nullptr),
                  .owner = value_text_or(answer.result, "owner", SIZE_MAX, "")}};
 }
 
@@ -68,6 +69,14 @@ struct held_answer held_claim(uint64_t resource, enum held_claim how, struct are
     sink_kv_bool(s, "give_up", how == HELD_GIVE_UP);
     if (how >= HELD_HAS_DIRECTORY) /* The previous release's daemon refuses this parameter. */
         sink_kv_uint(s, "files", how == HELD_IS_SAVED ? GUEST_FILES_SAVED : GUEST_FILES_DIRECTORY);
+    return call("guest.claim", &params, a);
+}
+
+struct held_answer held_report_storage(uint64_t resource, const char *xml, struct arena *a)
+{
+    struct message params;
+
+    sink_kv_str(begin_params(&params, resource), "storage", xml);
     return call("guest.claim", &params, a);
 }
 

@@ -6,13 +6,14 @@
 #include "base/guest_files.h"
 #include "base/value.h"
 
-/* The cluster's definition of one resource. No text is NULL. */
+/* The cluster's definition of one resource. Only `storage` may be NULL. */
 struct held {
     uint64_t version; /* Of the newest definition; 0: the cluster holds none. */
     const char *xml;
     const char *defined_on; /* The node whose libvirt has the copy that counts; "": none. */
     const char *owner;
     enum guest_files files; /* Also of a guest that is not held. */
+    const char *storage;    /* As last reported; "": never. NULL: the cluster's level lacks it. */
 };
 
 struct held_answer {
@@ -32,10 +33,12 @@ enum held_claim {
     HELD_FORCE_CLAIM, /* The former node loses the edits that it still has. */
     HELD_GIVE_UP,
     HELD_HAS_DIRECTORY, /* Only have the cluster record that the guest's directory exists. */
-    HELD_IS_SAVED,      /* Likewise, that the guest is saved. */
+    HELD_IS_SAVED,      /* Only have the cluster record that the guest is saved. */
 };
 /* Make this node `defined_on`, or no node. */
 struct held_answer held_claim(uint64_t resource, enum held_claim how, struct arena *a);
+/* Have the cluster record `xml`, a <domain> with the storage that the running guest has open. */
+struct held_answer held_report_storage(uint64_t resource, const char *xml, struct arena *a);
 /* Make `xml`, which is an edit of the version `base`, the newest version. */
 struct held_answer held_hand_in(uint64_t resource, uint64_t base, const char *xml, struct arena *a);
 

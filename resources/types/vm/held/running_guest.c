@@ -37,8 +37,23 @@ static void remember_version(struct running_guest *r, const struct sync *s)
     r->has_lists = s->has_lists;
 }
 
+/* Leave out the parts of `live` that differ with each start, so that a failover changes nothing. */
+static void report_storage(const struct sync *s, const struct xml *live)
+{
+    static const char *const paths[] = {"devices/disk", "devices/tpm", "devices/memory",
+                                        "devices/pstore", nullptr};
+    struct xml *domain = xml_new("domain", s->arena), *devices = xml_add(domain, "devices");
+
+    xml_copy(domain, xml_find(live, "os"));
+    for (const char *const *path = paths; *path != nullptr; path++)
+        for (const struct xml *e = xml_find(live, *path); e != nullptr; e = xml_next(e))
+            xml_copy(devices, e);
+    if (s->held.storage != nullptr && strcmp(s->held.storage, xml_print(domain)) != 0)
+        held_report_storage(s->resource, xml_print(domain), s->arena); /* Each sync retries. */
+}
+
 void running_guest_sync(struct running_guest *r, virConnectPtr connection, struct devices *d,
-                        bool has_restored_lists, bool is_urgent)
+                        const struct xml *live, bool has_restored_lists, bool is_urgent)
 {
     struct arena *a = d->record->arena;
     struct sync s = {.connection = connection,
@@ -48,6 +63,8 @@ void running_guest_sync(struct running_guest *r, virConnectPtr connection, struc
                      .arena = a};
     bool is_open = sync_open(&s);
 
+    if (xml_get(live, "id")[0] != '\0') /* Otherwise the guest has just stopped. */
+        report_storage(&s, live);
     r->needs_retry = false;
     bool is_done = is_open && (s.held.version == 0 ||
                                (sync_hand_in(&s, false) && sync_claim(&s, HELD_CLAIM) &&

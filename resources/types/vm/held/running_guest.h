@@ -18,9 +18,10 @@ struct running_guest {
     char problem[DRIVER_TEXT_BYTES]; /* A warning for the status; "": none. */
 };
 
-/* Sync, and update `d` for the result. `has_restored_lists`: the last metadata_update() was
- * successful. Unless `is_urgent`, a change of the devices stays in the record for a few seconds. */
+/* Report the storage of `live`, libvirt's plain XML of the guest. Then sync, and update `d` for the
+ * result. `has_restored_lists`: the last metadata_update() was successful. Unless `is_urgent`, a
+ * change of the devices stays in the record for a few seconds. */
 void running_guest_sync(struct running_guest *r, virConnectPtr connection, struct devices *d,
-                        bool has_restored_lists, bool is_urgent);
+                        const struct xml *live, bool has_restored_lists, bool is_urgent);
 
 #endif

@@ -253,8 +253,8 @@ static void record_running_guest(struct recorder *k, virDomainPtr domain, const 
     find_firmware(k, live, devices.record);
     /* StatePath gets a change first: the cluster may be without quorum, and slow to say so. */
     stored = store_record(k, devices.record, stored);
-    running_guest_sync(&k->held, virDomainGetConnect(domain), &devices, k->has_restored_lists,
-                       is_asked);
+    running_guest_sync(&k->held, virDomainGetConnect(domain), &devices, detailed,
+                       k->has_restored_lists, is_asked);
     if (k->held.version != 0) {
         devices_update_record(&devices, live, GUEST_RAN_ON);
         store_record(k, devices.record, stored);
