@@ -60,7 +60,7 @@ static bool is_cut_off(struct instance *in)
     bool is_in_doubt = in->report.role == ROLE_DETACHED ||
                        (in->report.role == ROLE_STANDBY && clock_boot_ms() < cutoff.distrusted_ms);
     bool has_received_wal = standby_wal_position() > cutoff.position;
-    /* A refusal is a fault only if commits wait for good. Any other primary goes on alone. */
+    /* A refusal is a fault only where it blocks commits. Any other primary goes on alone. */
     bool is_awaited = instance_get_numeric_property(in, "Replication") == REPLICATION_STRICT &&
                       v->copies[v->record.primary].report.waiting != 0;
 
