@@ -1,6 +1,7 @@
 #include "groupmgr/state/resources/promotion.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "groupmgr/state/placement/attributes.h"
 #include "groupmgr/state/resources/role.h"
@@ -83,6 +84,18 @@ bool promotion_score(const struct resource *original, uint32_t node, int64_t *re
 bool node_data_is_outdated(const struct resource *original, uint32_t node)
 {
     return get_promotion_attribute(OUTDATED_PREFIX, original, node) != NULL;
+}
+
+unsigned node_count_outdated_data(const struct cluster *c, uint32_t node)
+{
+    constexpr size_t prefix_len = sizeof OUTDATED_PREFIX - 1;
+    const struct attribute *a;
+    unsigned count = 0;
+
+    for (unsigned at = 0; (a = cluster_attribute_at(c, node, at)) != nullptr; at++)
+        count += strncmp(a->name, OUTDATED_PREFIX, prefix_len) == 0 &&
+                 cluster_resource_by_name(c, a->name + prefix_len) != nullptr;
+    return count;
 }
 
 bool instance_may_stay_promoted(const struct resource *copy)

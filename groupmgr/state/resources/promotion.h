@@ -48,6 +48,8 @@ const struct resource *find_manually_promoted_instance(const struct cluster *c);
 bool promotion_score(const struct resource *original, uint32_t node, int64_t *ret);
 /* Return whether the node's data is marked as outdated, which overrules its promotion score. */
 bool node_data_is_outdated(const struct resource *original, uint32_t node);
+/* Count the resources whose data on the node is marked as outdated. */
+unsigned node_count_outdated_data(const struct cluster *c, uint32_t node);
 /* Return whether the start of the clone instance `copy` may leave it promoted if it is found so.
  * The node then reports REPORT_FOUND_PROMOTED before REPORT_ONLINE; otherwise it must demote the
  * instance. The answer does not change once the start may proceed. */

@@ -215,6 +215,18 @@ def test_a_longer_challenge_still_wins_against_a_holder_that_cannot_run_the_witn
             disk.set(refuses=[])
 
 
+def test_the_witness_leaves_a_node_with_outdated_data(pair, disk):
+    host, other = pair
+    host.sh(f"""holdfast group create web; holdfast resource create web/data --type dummy
+                holdfast group online web --node {host.name} --wait
+                holdfast attribute set outdated-data=yes --node {host.name}""")
+    wait_for(lambda: disk.holder() == other.name, "the witness has moved", PATIENCE)
+    settle(pair, disk)
+    host.sh(f"""holdfast group offline web --wait; holdfast resource delete data
+                holdfast group delete web
+                holdfast attribute delete outdated-data --node {host.name}""")
+
+
 @pytest.mark.long
 def test_a_roll_moves_the_witness_before_each_command(pair):
     pair[0].holdfast("cluster", "roll", "--until", "exit", "--settle", "0", "--timeout", "100",

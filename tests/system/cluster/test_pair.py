@@ -4,6 +4,7 @@ import contextlib
 import os
 import shutil
 import signal
+import time
 
 import pytest
 from dir_copies import folder_of
@@ -240,6 +241,19 @@ def test_a_partition_has_one_winner(one_way):
         c.heal()
         wait_together(c)
         assert_has(c, phases["peer-alone"], "late")
+
+
+def test_a_node_with_outdated_data_loses_a_partition_although_it_runs_more_groups():
+    slow = {"timing": {"lease_ms": 9000, "election_ms": 2000}}  # The head start is one election.
+    with cluster_of("loopback", count=2, settings=slow) as c, share_for(c):
+        for line in ("group create web", "resource create web/disk --type dummy",
+                     "group online web --node n1 --wait",
+                     "attribute set outdated-disk=yes --node n1"):
+            assert run_cli(c, "n1", *line.split()).returncode == 0, line
+        time.sleep(9)  # A daemon claims nothing in its first lease, and then has no head start.
+        c.partition(["n1"])
+        assert wait_for(lambda: [n for n in c.names if tiebreaker_of(c, n).get("phase") == "alone"],
+                        "a winner", 60) == ["n2"]
 
 
 @pytest.mark.parametrize("role", ["leader", "follower"])

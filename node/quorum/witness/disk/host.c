@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/version.h"
 #include "groupmgr/state/indexes.h"
+#include "groupmgr/state/resources/promotion.h"
 #include "net/housekeeping.h"
 #include "net/message.h"
 #include "net/rpc/rpc.h"
@@ -72,10 +73,17 @@ static bool node_runs_groups(const struct node *n)
 }
 
 /* At most one of two nodes is the better witness host, so the witness never flaps. */
-static bool is_better_witness_host(const struct node *n, const struct node *than)
+static bool is_better_witness_host(const struct cluster *c, const struct node *n,
+                                   const struct node *than)
 {
-    return n->paused != than->paused ? than->paused
-                                     : !node_runs_groups(than) && node_runs_groups(n);
+    unsigned outdated = node_count_outdated_data(c, n->id);
+    unsigned others_outdated = node_count_outdated_data(c, than->id);
+
+    if (n->paused != than->paused)
+        return than->paused;
+    if (outdated != others_outdated)
+        return outdated < others_outdated;
+    return !node_runs_groups(than) && node_runs_groups(n);
 }
 
 static bool decide_witness_hand_over(struct witness_host *h)
@@ -88,7 +96,7 @@ static bool decide_witness_hand_over(struct witness_host *h)
         return can && !h->has_left;
     if (host != NULL && host->id != h->config.self)
         h->gave_ms = 0;
-    if (!can || !is_better_witness_host(partner, host)) {
+    if (!can || !is_better_witness_host(host_cluster_state(h), partner, host)) {
         h->misplaced_ms = 0;
         return false;
     }

@@ -10,7 +10,8 @@
  * polls the witness's own daemon, for its `quorum`.
  *
  * The loss of the witness's host costs the other node its lease. So the witness leaves a node that
- * stops or is paused, and one that runs nothing while the other does. Loop thread. */
+ * stops or is paused, and one that runs nothing while the other does. The host also wins a
+ * partition, so the witness leaves a node with outdated data. Loop thread. */
 #ifndef HOLDFAST_NODE_QUORUM_WITNESS_DISK_HOST_H
 #define HOLDFAST_NODE_QUORUM_WITNESS_DISK_HOST_H
 

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "groupmgr/state/resources/promotion.h"
 #include "node/network/neighbour_watch.h"
 #include "node/peers/relay/relay.h"
 #include "node/quorum/lease/pulse.h"
@@ -86,8 +87,12 @@ bool tiebreaker_yields_to_peer(const struct tiebreaker *t)
 {
     const struct cluster *c = replica_cluster(t->config.replica);
     uint32_t peer = tiebreaker_find_peer(t);
+    unsigned own_outdated = node_count_outdated_data(c, t->config.self);
+    unsigned others_outdated = node_count_outdated_data(c, peer);
     unsigned own = 0, others = 0;
 
+    if (own_outdated != others_outdated)
+        return own_outdated > others_outdated;
     for (const struct group *g = NULL; (g = cluster_next_group(c, g)) != NULL;) {
         own += g->owner == t->config.self && group_runs(g);
         others += g->owner == peer && group_runs(g);

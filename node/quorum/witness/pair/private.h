@@ -113,7 +113,8 @@ void tiebreaker_measure_silence(struct tiebreaker *t, uint64_t now);
 bool tiebreaker_peer_is_long_silent(const struct tiebreaker *t);
 /* Return whether the other node is up and is heard, and is neither stopping nor being fenced. */
 bool tiebreaker_peer_stays(const struct tiebreaker *t);
-/* Return whether the other node should win a race, because fewer groups would then have to move.
+/* Return whether the other node should win a race, because this node has more outdated data,
+ * which it could not serve, or else because fewer groups would then have to move.
  * Both nodes come to the same result. */
 bool tiebreaker_yields_to_peer(const struct tiebreaker *t);
 bool tiebreaker_has_dead_port(const struct tiebreaker *t);
