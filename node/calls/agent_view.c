@@ -2,7 +2,7 @@
  * show to OCF agents (resources/types/ocf/cluster_view.h). The local replica answers, without a
  * Raft read barrier:
  *
- *   {index, incarnation, list: the answer of attribute.list,
+ *   {index, incarnation, epoch, list: the answer of attribute.list,
  *    nodes: [{id, name, up, paused, unclean}], without witnesses,
  *    resources: [{name, type, node, active, failed, maintenance, promotable, promoted, budget_ms}],
  *    requirements: [{group, attribute, delay_ms}], for each condition in a Requires}
@@ -214,7 +214,6 @@ static void write_clone_and_instances(const struct cluster *c, const struct reso
     [[gnu::cleanup(arena_release)]] struct arena a = {0};
     const struct value properties = make_property_map(NULL, original, &a);
 
-    sink_kv_uint(s, "epoch", cluster_epoch(c));
     sink_kv_bool(s, "keeps_wal", true); /* The PostgreSQL driver of 0.5.0 reads it. */
     sink_kv_str(s, "floating", format_floating_ips(resource_promotion(original), &a));
     sink_str(s, "properties");
@@ -241,6 +240,7 @@ static void reply_with_agent_view(const struct request *r, const struct view *v)
     struct sink *s = message_begin_map(&result);
     sink_kv_uint(s, "index", cluster_index(v->cluster));
     sink_kv_uint(s, "incarnation", executor_incarnation(v->executor));
+    sink_kv_uint(s, "epoch", cluster_epoch(v->cluster));
     if (copy != NULL)
         write_clone_and_instances(v->cluster, copy->original, s);
     else

@@ -10,6 +10,7 @@
 #include "resources/driver/secrets.h"
 #include "resources/schema/describe.h"
 #include "resources/schema/quote.h"
+#include "resources/types/ocf/drbd_restart.h"
 #include "resources/types/ocf/files.h"
 #include "resources/types/ocf/roles.h"
 #include "resources/types/ocf/tools.h"
@@ -166,6 +167,8 @@ static const char *const *agent_env(const struct instance *in, const struct requ
         add_clone_env(&v);
     for (const char *line = strsep(&lines, "\n"); lines != NULL; line = strsep(&lines, "\n"))
         add_env(&v, arena_printf(&in->d->call, META "%s", line));
+    if (in->was_up_to_date) /* A value that the user has set follows, and so wins. */
+        add_env(&v, DRBD_RESTART_SCORES);
     add_parameter_env(&v, in);
     for (const char **entry = own; *entry != NULL; entry++)
         add_env(&v, *entry);

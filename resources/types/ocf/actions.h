@@ -33,6 +33,7 @@ struct instance {
     bool is_killed;       /* In the cleanup, after the guardian process has killed everything. */
     bool expects_demote;  /* The `pre demote` notification was sent; the demote follows. */
     bool role_is_dead;    /* In the cleanup: killing the processes has ended the promoted role. */
+    bool was_up_to_date;  /* DRBD's disk was UpToDate at its last stop: see drbd_restart.h. */
     const char *override; /* NAME=VALUE that overrides the agent's other variables, or NULL. */
     const char *tools;    /* Directory of the substitutes for Pacemaker's tools; NULL: none. */
 };

@@ -66,6 +66,7 @@ static struct cluster_view parse_view(enum view_kind kind, const struct value *a
 {
     return (struct cluster_view){.kind = kind,
                                  .index = value_number(answer, "index"),
+                                 .epoch = value_number(answer, "epoch"),
                                  .nodes = value_array_or_empty(answer, "nodes"),
                                  .attributes =
                                      value_array_or_empty(value_get(answer, "list"), "attributes"),

@@ -28,6 +28,7 @@ enum view_kind {
 struct cluster_view {
     enum view_kind kind;
     uint64_t index;
+    uint64_t epoch; /* Rises with each forced recovery of the cluster; 0: unknown. */
     /* Arrays, as returned by the API call attribute.view. */
     const struct value *nodes, *attributes, *resources, *requirements;
 };

@@ -24,6 +24,7 @@
 #include "resources/types/ocf/cluster_view.h"
 #include "resources/types/ocf/commands.h"
 #include "resources/types/ocf/drbd/drbd.h"
+#include "resources/types/ocf/drbd_restart.h"
 #include "resources/types/ocf/last_resort.h"
 #include "resources/types/ocf/pgsqlms.h"
 #include "resources/types/ocf/roles.h"
@@ -137,6 +138,7 @@ static struct action_result run_within_stop_budget(enum action action, uint32_t 
 {
     struct request r = {.action = action};
 
+    drbd_restart_record_disk(&resource);
     drbd_release_frozen_writes(&resource);
     holds_set_stop_within_budget(resource.d->holds, !last_resort_cleanup_is_slow(&resource));
     if (!driver_stop_is_overdue(resource.d))
@@ -209,6 +211,7 @@ static void demote_clone_instance(uint32_t limit_ms, uint32_t stop_limit_ms)
 {
     struct driver *d = resource.d;
 
+    drbd_restart_record_disk(&resource);
     drbd_release_frozen_writes(&resource);
     if (!resource.is_killed || holds_lease_expiry_ms(d->holds) == 0 ||
         (resource.metadata.has[ACTION_NOTIFY] &&
@@ -435,6 +438,7 @@ static enum driver_outcome ocf_check(struct driver *d, bool thorough)
 
     if (load_agent(d, false) != DRIVER_DONE)
         return DRIVER_FAILED;
+    drbd_restart_read_record(&resource);
     /* A recurring monitor action may repair what an administrator is working on. A probe does not.
      */
     bool is_probe = driver_in_maintenance();
@@ -717,8 +721,10 @@ static enum driver_outcome ocf_online(struct driver *d)
         outcome = check_properties(d);
     if (outcome == DRIVER_DONE)
         outcome = drbd_save_handler_env(&resource);
-    if (outcome == DRIVER_DONE)
+    if (outcome == DRIVER_DONE) {
+        drbd_restart_read_record(&resource);
         outcome = validate_and_probe(&found);
+    }
     if (outcome == DRIVER_DONE && !result_is_running(found) && d->only_if_running)
         return driver_found_nothing();
     if (outcome == DRIVER_DONE && !result_is_running(found))

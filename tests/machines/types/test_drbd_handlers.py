@@ -117,6 +117,85 @@ def test_a_fenced_peer_is_promoted_only_after_its_resync():
         assert n1.succeeds("grep suspended /tmp/events2")
 
 
+# ---------------------------------------------------- a restart without the peer
+
+# The scores are those of the real agent. A disk that has failed works again after a stop.
+RESTARTING_AGENT = AGENT.replace("case $1 in", """case $1 in
+start)
+    set -- ${OCF_RESKEY_adjust_master_score:-0 10 1000 10000}
+    if grep -q disk:Consistent /tmp/events2; then score=$1; else score=$3; fi
+    if [ $score = 0 ]; then crm_master -l reboot -D; else crm_master -l reboot -v $score; fi
+    echo 0 >/tmp/role; exit ;;
+demote | stop) ! grep -q :fencing /tmp/events2 || exit 1 ;;
+esac
+[ $1 != stop ] || { crm_master -l reboot -D; sed -i 's/ disk:.*/ disk:Consistent/' /tmp/events2; }
+case $1 in""")
+DETACHING_DRBDADM = DRBDADM.replace(
+    "*--force*)", "*detach*) sed -i 's/ disk:.*/ disk:Diskless/' /tmp/events2 ;;\n*--force*)")
+
+
+def set_disk(node, disk):
+    set_peer(node, "Connected", "UpToDate")
+    node.sh(f"echo exists device name:r0 volume:0 minor:0 disk:{disk} >>/tmp/events2")
+
+
+def start_restarting(nodes):
+    install(nodes)
+    nodes[0].sh(f"echo {HANDLERS}/drbd-fence-peer >/shared/handler")
+    for node in nodes:
+        node.write("/usr/lib/ocf/resource.d/linbit/drbd", RESTARTING_AGENT, 0o755)
+        node.write("/usr/local/sbin/drbdadm", DETACHING_DRBDADM, 0o755)
+        set_disk(node, "UpToDate")
+    start(nodes, "TerminateBudget=2s")
+
+
+def score_once_online(node):
+    node.wait("group", f"disks@{node.name}", "Online", 120)
+    return next((one["value"] for one in node.ask("attribute", "list")["attributes"]
+                 if (one["node"], one["name"]) == (node.name, "master-disk")), None)
+
+
+def let_lease_expire(node, meanwhile=":"):
+    node.cut()
+    node.sh(meanwhile)
+    wait_for(lambda: not node.path("/tmp/role").exists(), "the copy has stopped", 120)
+    node.heal()
+    wait_for(node.path("/tmp/role").exists, "the copy has started", 120)
+
+
+@pytest.mark.safety
+def test_a_restarted_copy_has_a_score_only_if_it_can_lack_no_write():
+    with cluster(3, lease_ms=5000) as nodes:
+        n1, n2, _ = nodes
+        start_restarting(nodes)
+        let_lease_expire(n2)
+        assert score_once_online(n2) == "5"
+        wait_for(lambda: n1.succeeds("holdfast group move nfs --to n2 --wait"), "n2 is promoted")
+
+        set_disk(n2, "UpToDate")
+        let_lease_expire(n2, FREEZE)
+        assert score_once_online(n2) == "5", "the stop has detached a healthy disk"
+
+        set_disk(n2, "Diskless")
+        n1.sh("""holdfast group offline nfs --wait; holdfast group offline disks --wait
+                 holdfast group online disks --wait""")
+        assert [score_once_online(node) for node in (n1, n2)] == ["5", None]
+
+
+@pytest.mark.safety
+def test_a_forced_recovery_gives_a_restarted_copy_no_score():
+    with cluster(3, lease_ms=5000) as nodes:
+        n1, n2, _ = nodes
+        start_restarting(nodes)
+        n2.cut()
+        set_peer(n1, "Connecting", "DUnknown")
+        wait_for(lambda: handler(n1, "fence") == 4, "n1 has marked n2", 120)
+        wait_for(lambda: not n2.path("/tmp/role").exists(), "the copy has stopped", 120)
+        wait_for(lambda: n2.succeeds("holdfast cluster recover --yes"), "n2 is recovered", 120)
+        wait_for(n2.path("/tmp/role").exists, "the copy has started", 120)
+        assert (score_once_online(n2), outdated(n2)) == (None, set())
+
+
 # ---------------------------------------------------------------------- DRBD 9
 
 def set_peers(node, role, lost=(), diskless=("tiebreaker",), domain=""):
