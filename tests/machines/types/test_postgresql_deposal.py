@@ -126,6 +126,7 @@ def test_a_primary_whose_disk_hangs_is_replaced_and_follows_after_the_thaw(db: D
 
 
 @long
+@pytest.mark.quiet
 def test_a_primary_is_replaced_although_its_driver_hangs_on_the_same_disk(db: Database) -> None:
     primary = promote_first_node(db)[0]
     begin = time.monotonic()
@@ -134,6 +135,17 @@ def test_a_primary_is_replaced_although_its_driver_hangs_on_the_same_disk(db: Da
         print(f"commits have paused for {db.longest_gap(begin):.1f} s")
         assert "driver hangs in the kernel" in primary.ask(
             "resource", "show", f"server@{primary.name}")["obstacle"]
+        assert db.longest_gap(begin) < bound(HANG_S + 10)
+
+
+@long
+def test_a_driver_that_is_only_late_does_not_fail_its_primary(db: Database) -> None:
+    primary = promote_first_node(db)[0]
+    db.set("HangTimeout=3s")
+    time.sleep(3)  # The monitor learns the new limit.
+    server, driver = postmaster(primary), min(map(int, primary.pids("drivers/postgresql serve")))
+    primary.sh(f"kill -STOP {driver}; sleep 7; kill -CONT {driver}")
+    assert db.whole()[0] is primary and postmaster(primary) == server
 
 
 @long
@@ -211,6 +223,22 @@ def test_an_asynchronous_primary_that_waits_for_its_disk_is_not_killed(db: Datab
         db.says(primary, "the server waits for its disk")
         assert state_of_group(standby) == "Stalled" and has_address(primary)
     assert db.whole()[0] is primary and postmaster(primary) == server
+
+
+@long
+def test_a_failing_health_check_does_not_kill_such_a_primary_either(db: Database) -> None:
+    primary, _, _ = make_asynchronous_without_restarts(db)
+    server = postmaster(primary)
+    db.set("CheckCommand=test ! -e /run/ill", "IsAlivePollInterval=1s")
+    try:
+        with frozen(primary):
+            primary.sh("touch /run/ill")
+            db.says(primary, "the server waits for its disk")
+            primary.sh("rm /run/ill")
+    finally:
+        db.set("CheckCommand=", "IsAlivePollInterval=60s")
+    assert_safe(db.whole()[0] is primary and postmaster(primary) == server,
+                "an asynchronous primary that only hung was killed")
 
 
 @long
@@ -298,13 +326,30 @@ def test_a_primary_that_loses_half_of_its_packets_is_replaced() -> None:
 
 # ---------------------------------------------------------------- a primary that refuses logins
 
+def take_sender() -> "psycopg2.extensions.connection | None":
+    with contextlib.suppress(psycopg2.Error):
+        return psycopg2.connect(f"host={ADDRESS} user=postgres replication=database")
+    return None
+
+
+@long
+@pytest.mark.parametrize("count", [2, 3])
+def test_a_strict_primary_that_refuses_its_standbys_is_replaced(count: int) -> None:
+    with database(count, "Replication=strict", f"HangTimeout={HANG_S}s") as db:
+        primary, *standbys = db.whole()
+        peers = ", ".join(node.address for node in standbys)
+        with filtered(primary, f"ip saddr {{ {peers} }} tcp dport 5432",
+                      f"ip daddr {{ {peers} }} tcp sport 5432"):
+            db.local(primary, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
+            wait_for(lambda: db.sql("SELECT 1 FROM pg_stat_replication") == [], "none streams")
+            senders = db.outside.submit(lambda: list(iter(take_sender, None))).result()
+        wait_for_successor(db, primary)
+        assert senders and db.whole()[0] is not primary
+        assert any("deposing the primary" in db.log(node) for node in standbys)
+
+
 @long
 def test_a_quiet_primary_without_a_free_wal_sender_survives_a_short_cut() -> None:
-    def take_sender() -> "psycopg2.extensions.connection | None":
-        with contextlib.suppress(psycopg2.Error):
-            return psycopg2.connect(f"host={ADDRESS} user=postgres replication=database")
-        return None
-
     with database(3) as db:
         primary, *standbys = db.whole()
         before = db.record()["timeline"]
