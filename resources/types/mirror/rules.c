@@ -80,16 +80,16 @@ static bool should_mark_peer(const struct mirror_facts *f)
     return f->view.peer_mark == MARK_NONE && (is_connected(f) || f->view.peer_lacks_disk);
 }
 
-/* A diskless primary writes to its peer's disk, which is then the only current one. */
 static bool should_unmark_peer(const struct mirror_facts *f)
 {
-    const struct drbd_device *d = &f->device;
+    return is_only_current_copy(f) && f->view.peer_mark != MARK_BY_HAND && mirror_is_in_sync(f) &&
+           f->policy == POLICY_FREEZE;
+}
 
-    if (!is_unmarked(f) || f->view.peer_mark == MARK_NONE || f->view.peer_mark == MARK_BY_HAND)
-        return false;
-    if (d->is_primary && d->disk == DRBD_DISKLESS)
-        return d->link == DRBD_CONNECTED && d->peer_disk == DRBD_UP_TO_DATE;
-    return mirror_is_in_sync(f) && f->policy == POLICY_FREEZE;
+static bool writes_only_to_marked_peer(const struct mirror_facts *f)
+{
+    return is_only_current_copy(f) && f->device.is_primary && f->device.disk < DRBD_INCONSISTENT &&
+           f->device.peer_disk == DRBD_UP_TO_DATE;
 }
 
 static bool should_promote(const struct mirror_facts *f)
@@ -104,11 +104,13 @@ static bool should_promote(const struct mirror_facts *f)
 
 /* ---------------------------------------------------------- forced promotion */
 
+/* A score that the peer still has from before the marks were voided does not count. */
 bool mirror_loss_consent_is_spent(const struct mirror_facts *f)
 {
-    return f->view.accepts_loss && (is_connected(f) || f->view.peer_has_score ||
-                                    f->device.is_primary || f->device.disk == DRBD_INCONSISTENT ||
-                                    (mirror_is_current(f) && f->view.peer_mark == MARK_DIVERGED));
+    return f->view.accepts_loss &&
+           (is_connected(f) || (f->view.peer_has_score && f->view.marks_are_current) ||
+            f->device.is_primary || f->device.disk == DRBD_INCONSISTENT ||
+            (mirror_is_current(f) && f->view.peer_mark == MARK_DIVERGED));
 }
 
 static bool is_forced(const struct mirror_facts *f)
@@ -132,6 +134,11 @@ static bool keeps_disk_aside(const struct mirror_facts *f)
 static bool is_idle(const struct mirror_facts *f)
 {
     return f->device.exists && f->device.link == DRBD_STANDALONE && !f->device.is_primary;
+}
+
+static bool is_about_to_accept_loss(const struct mirror_facts *f)
+{
+    return is_forced(f) && is_idle(f) && f->device.disk >= DRBD_OUTDATED && !has_accepted_loss(f);
 }
 
 static bool needs_disk(const struct mirror_facts *f)
@@ -182,8 +189,10 @@ static bool should_disconnect(const struct mirror_facts *f)
         return false;
     if (d->is_frozen && (f->writers_are_dead || may_write_alone(f)))
         return true;
+    if (d->is_primary && d->disk < DRBD_INCONSISTENT)
+        return !is_connected(f) && !d->is_frozen;
     if (d->is_primary)
-        return is_useless && d->disk == DRBD_UP_TO_DATE;
+        return is_useless;
     return is_useless || f->goal == GOAL_STOPPED || d->disk == DRBD_DISKLESS || is_forced(f) ||
            keeps_disk_aside(f) || (awaits_promotion(f) && (!is_connected(f) || d->peer_is_primary));
 }
@@ -213,7 +222,8 @@ static bool step_applies(const struct mirror_facts *f, enum mirror_step step)
     case MIRROR_DISCARD_WRITES:
         return d->is_frozen && d->link == DRBD_STANDALONE && f->writers_are_dead;
     case MIRROR_VOID_MARKS:
-        return false;
+        return writes_only_to_marked_peer(f) ||
+               (is_about_to_accept_loss(f) && v->marks_are_current);
     case MIRROR_UNMARK_PEER:
         return should_unmark_peer(f);
     case MIRROR_DEMOTE:
@@ -229,7 +239,7 @@ static bool step_applies(const struct mirror_facts *f, enum mirror_step step)
     case MIRROR_SET_FREEZE:
         return f->policy != POLICY_FREEZE && mirror_is_in_sync(f);
     case MIRROR_ACCEPT_LOSS:
-        return is_forced(f) && is_idle(f) && d->disk >= DRBD_OUTDATED && !has_accepted_loss(f);
+        return is_about_to_accept_loss(f) && !v->marks_are_current;
     case MIRROR_PROMOTE:
         return should_promote(f);
     case MIRROR_REMOVE_DEVICE:

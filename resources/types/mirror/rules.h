@@ -10,13 +10,20 @@
  * 2. A mark is removed only while the copies are in sync and a loss of the peer would freeze the
  *    writes again. A removal that arrives late names an old value, and so does nothing.
  * 3. DRBD does not freeze for a failed disk, so the other copy marks that one at once. To cover
- * that moment, a disk that is attached again is only Consistent, and cannot be promoted until it
- * has met its peer. Exceptions: the peer is marked, or the disk was up to date when it was
+ *    that moment, a disk that is attached again is only Consistent, and cannot be promoted until it
+ *    has met its peer. Exceptions: the peer is marked, or the disk was up to date when it was
  *    disconnected and detached on purpose.
- * 4. DRBD thaws a frozen primary that meets a Consistent disk, and takes a Consistent disk that
- * meets a diskless node for up to date. So those copies do not connect to each other.
- * 5. A forced recovery of the cluster may have lost marks. None counts until the copies have been
- * in sync, or an operator has accepted the loss.
+ * 4. DRBD completes the frozen writes of a primary that meets a Consistent disk. It takes a
+ *    Consistent disk that meets a diskless node for up to date. So those copies do not connect to
+ *    each other, and a diskless one does not wait for a connection.
+ * 5. The marks can be *void*: none counts until the copies have been in sync, or an operator has
+ *    accepted a loss. A forced recovery of the cluster voids them, since it may have lost some. So
+ *    does a forced promotion until it has rewritten them. So does a primary that has lost its disk
+ *    and writes to a marked peer: DRBD calls that disk up to date both after a resync and if the
+ *    resync was about to begin.
+ *
+ * tests/unit/resources/mirror_world.h has a model of these rules. It lists the coincidences of
+ * faults that they do not cover.
  *
  * Each step is safe whenever its own condition holds. Their order only says what is most urgent, so
  * a step that keeps failing can be passed over. */
@@ -62,7 +69,7 @@ struct mirror_view {
     bool has_record;        /* The mirror has an id, so its disks can be initialized. */
     bool is_seeding;        /* The first promotion has not filled it yet. */
     bool is_seed;           /* The first promotion belongs to this node. */
-    bool marks_are_current; /* No forced recovery has happened since the record was written. */
+    bool marks_are_current; /* They are not void (rule 5). */
     bool has_secret;
     enum drbd_mark mark, peer_mark;
     bool accepts_loss; /* An operator wants this copy promoted, whatever it lacks. */
@@ -88,8 +95,7 @@ struct mirror_facts {
 };
 
 enum mirror_step {
-    MIRROR_DISCARD_WRITES, /* Record a clean detach if the disk is up to date; see frozen_writes.h.
-                            */
+    MIRROR_DISCARD_WRITES, /* See frozen_writes.h. Record a clean detach if that is true. */
     MIRROR_VOID_MARKS,
     MIRROR_UNMARK_PEER,
     MIRROR_DEMOTE,
