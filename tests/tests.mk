@@ -18,6 +18,7 @@ $(call unit,groupmgr,$(GROUPMGR) $(NET) $(BASE))
 $(call unit,consensus,$(CONSENSUS) $(NET) $(BASE),$(DAEMON_LIBS))
 $(call unit,resources,$(call objects,$(addprefix resources/types/postgresql/,backups/archive_ledger.c \
     clients/status_answers.c served/profile.c rules.c state.c)) \
+    $(call objects,$(addprefix resources/types/mirror/,device.c instance.c rules.c)) \
     $(RESOURCES) $(NET) $(BASE) | $(OUT)/holdfast-monitor $(DRIVERS),uv tls)
 $(call unit,node,$(call objects,node/quorum/witness/pair/stores/actions.c) $(DAEMON),$(DAEMON_LIBS))
 $(call unit,cli,$(CLI) $(CLIENT),json $(CLI_LIBS))
