@@ -206,11 +206,11 @@ Test(mirror_histories, a_primary_without_a_disk_does_not_meet_a_stale_peer)
 Test(mirror_histories, an_interrupted_forced_promotion_leaves_no_stale_disk_unmarked)
 {
     STORY("n2 stops gracefully", "n2 runs a round of its driver", "n1 runs a round of its driver",
-          "n1 writes", "n1 loses power", "n1 is declared down", "n2 gets the consent to a loss",
+          "n1 writes", "n1 is told to demote", "n1 runs a round of its driver",
+          "n1 stops gracefully", "n1 runs a round of its driver", "n2 gets the consent to a loss",
           "n2 will get no answer to a later request", "n2 will get no answer to a later request",
-          "n2 starts its copy", "n2 runs a round of its driver", "n1 boots",
-          "n1 runs a round of its driver", "n2 runs a round of its driver",
-          "n2 has its late request arrive");
+          "n2 starts its copy", "n2 runs a round of its driver", "n1 starts its copy",
+          "n1 runs a round of its driver", "n2 runs a round of its driver");
 }
 
 /* ------------------------- controls: the search finds a loss without each rule */

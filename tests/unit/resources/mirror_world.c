@@ -338,9 +338,9 @@ static bool consent_to_loss(struct mirror_world *w, int n)
 {
     const struct mirror_cluster *c = &w->cluster;
 
-    if (!c->has_record || c->is_seeding || can_be_promoted(w, 0) || can_be_promoted(w, 1) ||
-        c->promoted != NOBODY || c->members[!n].accepts_loss || !is_member(w, n) ||
-        w->drbd.disks[n].attaches_as < DRBD_OUTDATED ||
+    if (!c->has_record || (c->is_seeding && n != 0) || can_be_promoted(w, 0) ||
+        can_be_promoted(w, 1) || c->promoted != NOBODY || c->members[!n].accepts_loss ||
+        !is_member(w, n) || w->drbd.disks[n].attaches_as < DRBD_OUTDATED ||
         !turn(&w->cluster.members[n].accepts_loss, true))
         return false;
     return w->may_need_operator = true;
