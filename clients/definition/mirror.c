@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/format/shell_quote.h"
 #include "base/format/toml_string.h"
 #include "base/text.h"
 #include "clients/common/tree.h"
@@ -360,7 +361,7 @@ const char *mirror_make_definition(struct arena *a, const struct mirror_request 
         return arena_printf(a,
                             "it has a mirror with other disks or directories already: see "
                             "`holdfast resource get %s` and docs/how-to/mirror.md",
-                            q->name);
+                            shell_operand(q->name).text);
     if (mirror.type == VALUE_NIL &&
         (tree_find(&b.all, q->name).type != VALUE_NIL || tree_find(&set, "resource").len > 0))
         return arena_printf(a, "the mirror needs the name %s: rename that group or resource",

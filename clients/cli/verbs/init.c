@@ -49,7 +49,7 @@ static void print_question(struct cli *cli, const struct value *question)
 {
     fprintf(cli->io->err, "\n%s\n", text_field(&cli->arena, question, "text"));
     VALUE_EACH (choice, value_get(question, "choices"))
-        fprintf(cli->io->err, "  %-10s  %s\n", text_field(&cli->arena, choice, "answer"),
+        fprintf(cli->io->err, "  %-12s  %s\n", text_field(&cli->arena, choice, "answer"),
                 text_field(&cli->arena, choice, "text"));
 }
 

@@ -35,7 +35,8 @@ struct creation {
     struct cli *cli;
     struct arena *a;
     struct mirror_request q;
-    struct value cluster; /* The export. */
+    struct value cluster;  /* The export. */
+    uint64_t export_index; /* Its log index, until the command has changed something; then 0. */
     struct mirror_definition definition;
     bool exists;     /* An earlier run has created the Mirror. */
     bool group_runs; /* Some of the group may be running. */
@@ -378,7 +379,10 @@ static bool call_with_progress(struct remote *r, struct remote_call *call, struc
 
 static int make_plan(struct creation *m, struct value definition, struct planned *ret)
 {
-    *ret = (struct planned){.path = m->q.name, .toml.root = definition, .is_for_apply = true};
+    *ret = (struct planned){.path = m->q.name,
+                            .toml.root = definition,
+                            .approved_index = m->export_index,
+                            .is_for_apply = true};
     return plan_compute_and_simulate(&m->c.remote, ret, false) ? CLI_DONE : m->c.status;
 }
 
@@ -453,7 +457,7 @@ static int prepare(struct creation *m)
             shell_operand(m->q.group).text);
         say(m, "stopping the group");
         status = apply(m, m->definition.stopped, false, &p);
-        if (status == CLI_DONE && !m->exists)
+        if (status == CLI_DONE && m->definition.adds_storage)
             status = check_stopped_group(m);
     }
     return status == CLI_DONE && !m->exists ? delete_old_attributes(m) : status;
@@ -472,7 +476,7 @@ int run_mirror_create(struct cli *cli)
     int status = check_nodes(&m);
 
     if (status == CLI_DONE &&
-        !remote_export_definition(&m.c.remote, nullptr, 0, &m.cluster, nullptr))
+        !remote_export_definition(&m.c.remote, nullptr, 0, &m.cluster, &m.export_index))
         status = m.c.status;
     if (status == CLI_DONE)
         status = check_storage(&m);
@@ -484,6 +488,7 @@ int run_mirror_create(struct cli *cli)
         return status != CLI_DONE ? status : print_definition(&m);
     if (m.definition.changes_group && (status = prepare(&m)) != CLI_DONE)
         return status;
+    m.export_index = 0;
     cli->more_advice = "Repeat the command to go on. The old files are unchanged";
     if ((status = start_if_failed(&m, m.q.name)) != CLI_DONE ||
         (status = start_if_failed(&m, m.q.group)) != CLI_DONE ||

@@ -22,6 +22,7 @@ const WATCH_MS = 900000;
 
 /** @type {Record<string, string>} */
 const PLACEHOLDER_LABELS = {
+    'mirror:DISKS': 'Disks, as NODE:DISK,NODE:DISK',
     'DEVICE': 'Device',
     'HOST:/PATH': 'Export',
     'DIRECTORY': 'Directory',
@@ -161,6 +162,8 @@ function paramsOf({ values }, proposal) {
 
     for (const { name } of proposal?.questions ?? [])
         params[name] = values[name] in PLACEHOLDER_LABELS ? typed(`${name}-text`) : values[name];
+    if (values.data === 'mirror:DISKS')
+        params.data = `mirror:${typed('data-text').replace(/^mirror:/, '')}`;
     for (const name of ['directories', 'without'].filter(list => proposal && typed(list)))
         params[name] = typed(name).split(/\s*,\s*/).filter(Boolean);
     if (typed('group'))

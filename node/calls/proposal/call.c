@@ -205,7 +205,9 @@ static void begin_call(const struct request *r, const struct node *n)
         .poll_ms = POLL_MS, .poll = ask_node, .answered = on_node_answer, .done = on_inquiry_done};
     struct proposal_call *call = xcalloc(1, sizeof *call);
     const char *data = value_text(r->params, "data");
-    const char *storage = proposal_names_storage(data) ? data : "";
+    const char *storage = proposal_names_mirror(data)    ? DISCOVERY_MIRROR
+                          : proposal_names_storage(data) ? data
+                                                         : "";
     struct message question;
 
     call->held = deferred_new(r);

@@ -80,8 +80,13 @@ static void begin_resource(struct file *f, const char *group, const char *name, 
         write_string(f, group);
     bytes_printf(&f->text, ".resource.%s]\n", name);
     write_pair(f, "type", type);
-    if (f->p->existing != nullptr)
+    if (proposal_extends_group(f->p))
         write_pair(f, "state", "online");
+}
+
+static void add_provider(struct file *f, const char *name)
+{
+    bytes_append(&f->providers, &name, sizeof name);
 }
 
 /* Begin a resource that the service needs. */
@@ -91,7 +96,7 @@ static void begin_provider(struct file *f, const char *suffix, const char *type,
     const char *name = proposal_name(f->p, suffix);
 
     begin_resource(f, f->p->group, name, type, comment);
-    bytes_append(&f->providers, &name, sizeof name);
+    add_provider(f, name);
 }
 
 /* Write the first `provider_count` providers, and the parts that `part` needs, if it is given. */
@@ -115,6 +120,13 @@ static void write_storage(struct file *f, size_t existing_count)
     const struct group_proposal *p = f->p;
     const char *filesystem = value_text(value_get(p->found, "storage"), "filesystem");
 
+    if (p->mirror_disks[0] != nullptr) { /* A step creates these resources. */
+        for (unsigned i = 0; proposal_binds_directories(p) && i < p->move_count; i++)
+            add_provider(f, proposal_name(p, p->moves[i].name));
+        if (!proposal_binds_directories(p))
+            add_provider(f, proposal_name(p, "disk"));
+        return;
+    }
     if (p->mounts_storage) {
         begin_provider(f, "disk", "filesystem",
                        "The storage is mounted only where the group runs.");
@@ -246,9 +258,11 @@ static void begin_group(struct file *f)
     if (p->existing != nullptr) {
         for (unsigned i = 0; i < p->existing->resource_count; i++)
             if (proposal_needs_resource(p->existing->resources[i]))
-                bytes_append(&f->providers, &p->existing->resources[i]->name, sizeof(char *));
+                add_provider(f, p->existing->resources[i]->name);
         return;
     }
+    if (proposal_extends_group(p))
+        return;
     bytes_printf(&f->text, "\n[group.%s]\nstate = \"online\"\n", p->group);
     if (p->home == DATA_REPLICATED)
         write_pair(f, "copies", "all");
@@ -294,10 +308,12 @@ static void write_remarks(struct file *f)
                                "Proposed by `holdfast init` for %s on %s. Follow the "
                                "steps at the end before you apply it.",
                                p->service, p->node));
-    if (p->existing != nullptr)
+    if (proposal_extends_group(p))
         write_comment(f, "",
-                      "These resources are added to a group that exists. Apply them only "
-                      "together with its export, as the steps do.");
+                      arena_printf(p->a,
+                                   "These resources are added to a group that %s. Apply them only "
+                                   "together with its export, as the steps do.",
+                                   p->existing != nullptr ? "exists" : "a step creates"));
     for (unsigned i = 0; i < p->note_count; i++)
         write_comment(f, "Note: ", p->notes[i]);
     VALUE_EACH (note, value_get(p->found, "notes"))

@@ -6,15 +6,24 @@
 #include "groupmgr/state/resources/sets.h"
 #include "resources/guardian/cleanup/mount_table.h"
 #include "resources/schema/filesystem_kinds.h"
+#include "resources/schema/given_mirror.h"
 #include "resources/schema/types.h"
 
 enum { GROUP_BYTES_MAX = 64, ANSWER_BYTES_MAX = 240, LEVEL_OF_HOST_NAME = 8 };
 
 /* ---------------------------------------------------------------- parameters */
 
+/* mirror:/PATH is an export of a host of that name. */
+bool proposal_names_mirror(const char *data)
+{
+    return strcmp(data, "mirror") == 0 ||
+           (text_starts_with(data, "mirror:") && !text_starts_with(data, "mirror:/"));
+}
+
 bool proposal_names_storage(const char *data)
 {
-    return data[0] == '/' || device_is_tag(data) || filesystem_is_nfs("", data);
+    return proposal_names_mirror(data) || data[0] == '/' || device_is_tag(data) ||
+           filesystem_is_nfs("", data);
 }
 
 static const char *check_address(const struct cluster *c, const char *text, struct arena *a)
@@ -70,8 +79,8 @@ const char *proposal_check_params(const struct cluster *c, const struct value *p
     if (data[0] != '\0' && !proposal_names_storage(data) &&
         !name_is_in_list(data, "none each replicated"))
         return arena_printf(a,
-                            "%s is no place for data. Give a shared disk, HOST:/EXPORT, a shared "
-                            "directory, `each`, `replicated` or `none`",
+                            "%s is no place for data. Give mirror:DISKS, a shared disk, "
+                            "HOST:/EXPORT, a shared directory, `each`, `replicated` or `none`",
                             data);
     return address[0] == '\0' || name_equal(address, "none") ? NULL : check_address(c, address, a);
 }
@@ -269,7 +278,7 @@ static bool name_is_used(const struct group_proposal *p, const char *name)
     for (unsigned i = 0; i < p->part_count; i++)
         if (name_equal(p->parts[i].resource, proposal_name(p, name)))
             return true;
-    return name_is_in_list(name, "ip disk app");
+    return name_is_in_list(name, "ip disk app primary mirror");
 }
 
 static void add_move(struct group_proposal *p, const struct value *data)
@@ -341,6 +350,43 @@ static const char *plan_copies(struct group_proposal *p, const char *name)
     return nullptr;
 }
 
+static bool is_mirror_disk(const struct group_proposal *p, struct mirror_disk disk)
+{
+    const struct node *n =
+        disk.node != nullptr ? cluster_node_by_name(p->cluster, disk.node) : nullptr;
+
+    return n != nullptr && !n->witness && strchr(disk.path, ',') == nullptr;
+}
+
+/* The names and paths are those of clients/definition/mirror.h. */
+static const char *plan_mirror(struct group_proposal *p, const char *answer)
+{
+    char *rest = arena_strdup(p->a, answer);
+
+    strsep(&rest, ":");
+    const char *first = strsep(&rest, ","), *second = rest;
+    const struct mirror_disk one = given_parse_mirror_disk(second != nullptr ? first : "", p->a);
+    const struct mirror_disk other = given_parse_mirror_disk(second != nullptr ? second : "", p->a);
+
+    if (!is_mirror_disk(p, one) || !is_mirror_disk(p, other) || name_equal(one.node, other.node) ||
+        (!name_equal(one.node, p->node) && !name_equal(other.node, p->node)))
+        return arena_printf(p->a,
+                            "name a blank disk of %s and one of another node, as in "
+                            "mirror:%s:/dev/sdb,NODE:/dev/sdb",
+                            p->node, p->node);
+    if (p->existing != nullptr)
+        return arena_printf(p->a,
+                            "the group %s exists. Give it a mirror with `holdfast mirror "
+                            "create`, if it has none, and then leave --data out",
+                            p->group);
+    if (strcmp(p->group, toml_make_bare_key(p->group, p->a)) != 0)
+        return "give the group a name without a dash at its end or beside another, with --group";
+    p->mirror_disks[0] = first;
+    p->mirror_disks[1] = second;
+    p->directory = arena_printf(p->a, MIRROR_MOUNT_PARENT "/%s", p->group);
+    return plan_copies(p, MIRROR_DATA_DIRECTORY);
+}
+
 static const char *plan_storage(struct group_proposal *p)
 {
     const struct value *storage = value_get(p->found, "storage");
@@ -351,6 +397,8 @@ static const char *plan_storage(struct group_proposal *p)
                             p->is_container || p->is_guest
                                 ? " Leave --data out, to see what was found"
                                 : " Name its directories with --directories");
+    if (proposal_names_mirror(p->storage))
+        return plan_mirror(p, p->storage);
     p->home = DATA_STORAGE;
     p->mounts_storage = !value_is_str(value_get(storage, "kind"), "directory");
     p->directory = value_text_or(storage, "mounted_at", SIZE_MAX, NULL);
@@ -361,6 +409,11 @@ static const char *plan_storage(struct group_proposal *p)
     p->directory = arena_printf(p->a, "%s%s%s", parent,
                                 parent[strlen(parent) - 1] == '/' ? "" : "/", p->prefix);
     return plan_copies(p, "data");
+}
+
+bool proposal_extends_group(const struct group_proposal *p)
+{
+    return p->existing != nullptr || p->mirror_disks[0] != nullptr;
 }
 
 static void decide_host_name(struct group_proposal *p)
@@ -408,7 +461,8 @@ static void note_consequences(struct group_proposal *p)
                                  "The files in %s are in no volume, so the cluster's container "
                                  "starts without them, and loses its own at each stop.",
                                  layer));
-    if ((p->home == DATA_STORAGE && !is_device && !p->shares_disk) ||
+    if ((p->home == DATA_STORAGE && !is_device && !p->shares_disk &&
+         p->mirror_disks[0] == nullptr) ||
         (p->home == DATA_SHARED && p->data->len > 0))
         add_note(p, "A node that has only hung could still write to this storage, so a failover "
                     "waits for fencing: see docs/how-to/fencing.md.");

@@ -63,6 +63,9 @@ struct group_proposal {
     const char *copies;    /* With moves: the directory in it that holds them all. */
     bool mounts_storage;   /* A new resource mounts it there. */
     bool shares_disk;      /* A resource of `existing` does. */
+    /* The storage is a new mirror on these disks, each NODE:/PATH; else they are null. A step then
+     * creates the group and its mounts with `holdfast mirror create`. */
+    const char *mirror_disks[2];
     struct data_move moves[DISCOVERY_DIRECTORIES_MAX];
     unsigned move_count;
     const char *notes[PROPOSAL_NOTES_MAX]; /* About the answers. */
@@ -71,6 +74,8 @@ struct group_proposal {
 
 /* Return whether the answer `data` names storage, which the node must examine. */
 bool proposal_names_storage(const char *data);
+/* Return whether the answer `data` is mirror:NODE:DISK,NODE:DISK, or a faulty attempt at that. */
+bool proposal_names_mirror(const char *data);
 /* Check the parameters of group.propose before a node is asked. Returns NULL, or what is wrong. */
 const char *proposal_check_params(const struct cluster *c, const struct value *params,
                                   struct arena *a);
@@ -78,6 +83,8 @@ const char *proposal_check_params(const struct cluster *c, const struct value *p
 const char *proposal_make(struct group_proposal *p, const struct cluster *c, const char *node,
                           const struct value *params, const struct value *found, struct arena *a);
 
+/* Return whether the group exists when the definition is applied. */
+bool proposal_extends_group(const struct group_proposal *p);
 bool proposal_asks_for_address(const struct group_proposal *p);
 /* Get the name of a new resource. */
 const char *proposal_name(const struct group_proposal *p, const char *suffix);

@@ -229,7 +229,7 @@ static void copy_directory(const struct writer *w, struct step *step, const stru
         arena_printf(w->a, "%s export %s | tar -xp --numeric-owner -C %s %s", w->p->type,
                      w->service_word, to, quoted(w, move->target + 1));
 
-    COMMAND(w, step, "mkdir %s", to);
+    COMMAND(w, step, "mkdir -p %s", to);
     COMMAND(w, step, "bash -o pipefail -c %s", quoted(w, pipeline));
 }
 
@@ -303,6 +303,60 @@ static void move_data(const struct writer *w)
     COMMAND(w, step, "%s %s", p->mounts_storage ? "umount" : "sync -f", quoted(w, p->directory));
 }
 
+static const char *export_directory(const struct writer *w)
+{
+    return arena_printf(w->a, "%s.exported", w->p->directory);
+}
+
+/* Before the service has stopped, its directories would be refused, so a dry run has none. */
+static void add_mirror_command(const struct writer *w, struct step *step, bool is_dry_run)
+{
+    const struct group_proposal *p = w->p;
+    const char *copies_word = "";
+    const char *options_word = proposal_binds_directories(p) ? "--yes" : "--no-bind --yes";
+
+    for (const struct data_move *m = p->moves; !is_dry_run && m < p->moves + p->move_count; m++) {
+        const char *from = m->target != nullptr
+                               ? arena_printf(w->a, "%s/%s", export_directory(w), m->name)
+                               : m->from;
+
+        copies_word = arena_printf(w->a, "%s %s=%s", copies_word, m->name, quoted(w, from));
+    }
+    if (is_dry_run)
+        options_word = "--dry-run >/dev/null";
+    COMMAND(w, step, "holdfast mirror create %s%s %s %s --node %s %s", shell_path(p->group).text,
+            copies_word, shell_path(p->mirror_disks[0]).text, shell_path(p->mirror_disks[1]).text,
+            shell_word(p->node).text, options_word);
+}
+
+static void check_mirror(const struct writer *w)
+{
+    add_mirror_command(w,
+                       add_step(w, "prepare", STEP_HERE,
+                                "check both nodes of the mirror. They need the packages "
+                                "`drbd-utils` and `wireguard-tools`."),
+                       true);
+}
+
+/* A mirror copies directories, so the files of a container's own layer are first exported. */
+static void create_mirror(const struct writer *w)
+{
+    const struct group_proposal *p = w->p;
+    struct step *step = add_step(
+        w, "prepare", STEP_HERE,
+        arena_printf(w->a,
+                     "create the group with its mirror, and copy the data. The old files stay "
+                     "on %s, and are no longer used. Repeat this step if it is interrupted.",
+                     p->node));
+
+    for (const struct data_move *m = p->moves; m < p->moves + p->move_count; m++)
+        if (m->target != nullptr)
+            copy_directory(w, step, m, export_directory(w));
+    add_mirror_command(w, step, false);
+    if (p->is_guest)
+        COMMAND(w, step, "mkdir -p %s", quoted(w, proposal_state_path(p)));
+}
+
 /* ------------------------------------------------------------------ the whole */
 
 static void complete_definition(const struct writer *w)
@@ -322,7 +376,7 @@ static void apply_definition(const struct writer *w)
     const struct group_proposal *p = w->p;
     const char *pipe = "", *file = quoted(w, p->file);
 
-    if (p->existing != nullptr) {
+    if (proposal_extends_group(p)) {
         pipe = arena_printf(w->a, "holdfast export %s | cat - %s | ", shell_operand(p->group).text,
                             shell_path(p->file).text);
         file = "-";
@@ -330,8 +384,8 @@ static void apply_definition(const struct writer *w)
     COMMAND(w, add_step(w, "apply", STEP_HERE, "see what the definition would change."),
             "%sholdfast plan %s", pipe, file);
     struct step *step = add_step(w, "apply", STEP_HERE,
-                                 p->existing != nullptr ? "add the service to the group."
-                                                        : "create and start the group.");
+                                 proposal_extends_group(p) ? "add the service to the group."
+                                                           : "create and start the group.");
 
     if (p->shares_disk)
         COMMAND(w, step, "test -d %s", quoted(w, p->copies));
@@ -384,13 +438,17 @@ const struct steps *proposal_list_steps(const struct group_proposal *p)
         complete_definition(&w);
     prepare_other_nodes(&w);
     format_if_empty(&w);
+    if (p->mirror_disks[0] != nullptr)
+        check_mirror(&w);
     if (p->is_guest)
         stop_guest(&w);
     else if (p->is_container)
         stop_container(&w);
     else
         stop_unit(&w);
-    if (p->home == DATA_STORAGE)
+    if (p->mirror_disks[0] != nullptr)
+        create_mirror(&w);
+    else if (p->home == DATA_STORAGE)
         move_data(&w);
     apply_definition(&w);
     order_existing_parts(&w);

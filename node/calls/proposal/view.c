@@ -129,7 +129,10 @@ static void write_questions(const struct group_proposal *p, struct sink *s)
         sink_end(s);
     }
     if (p->home == DATA_UNDECIDED) {
-        begin_question(s, "data", "Where is the data to live? Holdfast copies none between nodes.");
+        begin_question(s, "data", "Where is the data to live?");
+        write_choice(
+            s, "mirror:DISKS",
+            "On a blank disk in each of two nodes, such as mirror:n1:/dev/sdb,n2:/dev/sdb");
         write_choice(s, "DEVICE", "On a disk that all nodes can reach");
         write_choice(s, "HOST:/PATH", "On an NFS export");
         write_choice(s, "DIRECTORY", "In a directory of a file system that all nodes mount");
@@ -179,7 +182,7 @@ void proposal_write(const struct group_proposal *p, struct sink *s)
     sink_kv_str(s, "service", p->service);
     sink_kv_str(s, "group", p->group);
     sink_kv_str(s, "file", p->file);
-    sink_kv_bool(s, "group_exists", p->existing != nullptr);
+    sink_kv_bool(s, "group_exists", proposal_extends_group(p));
     sink_kv_array(s, "services", p->part_count);
     for (unsigned i = 0; i < p->part_count; i++)
         sink_str(s, p->parts[i].name);

@@ -108,7 +108,9 @@ static struct blocker explain_node_exclusion(const struct cluster *c, const stru
     } else if (pin.resource != nullptr) {
         b.rule = PLACEMENT_DATA_ELSEWHERE;
         b.text = arena_printf(a, "lacks the data in %s of %s", pin.path, pin.node);
-        b.remedy = arena_printf(a, "put %s on the group's storage, or accept its loss with %s",
+        b.remedy = arena_printf(a,
+                                "put %s on the group's storage, mirror it with `holdfast mirror "
+                                "create`, or accept its loss with %s",
                                 pin.path, format_acceptance_of_loss(&pin, a));
     } else if (b.rule == PLACEMENT_REQUIRES) {
         b.text = arena_printf(

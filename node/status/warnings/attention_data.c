@@ -59,8 +59,10 @@ static void add_data_of(const struct finder *f, struct attention_item *item,
         return;
     item->text = arena_printf(f->a, "group %s stays on %s, whose own disk has the data of %s: %s",
                               r->group->name, owner->name, r->name, paths);
-    item->advice = arena_printf(
-        f->a, "put that data on the group's storage, or accept its loss with `%s`", accept_all);
+    item->advice = arena_printf(f->a,
+                                "put that data on the group's storage, mirror it with `holdfast "
+                                "mirror create`, or accept its loss with `%s`",
+                                accept_all);
     const struct group *provider = find_departed_provider(r->group);
 
     if (provider != nullptr)

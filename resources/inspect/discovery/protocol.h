@@ -9,7 +9,8 @@
  *     managed      the values of ServiceName in the cluster's resources
  *     dir          DATA/observed, for the lock files of resources/inspect/path_lookup.h
  *     directories  the data directories, in place of those that are found; or `none`
- *     storage      the device, NFS export or shared directory that is to hold the data
+ *     storage      the device, NFS export or shared directory that is to hold the data; or
+ *                  DISCOVERY_MIRROR
  *     devices      the values of Device in the cluster's resources
  *     watch_ms     how long to watch a running unit (watch.h); the answer then has `is_watched`
  *
@@ -27,9 +28,9 @@
  *     accounts    [{name, uid, declaration}] of the users who own the data. A system account has
  *                 a `declaration`, which is a line of sysusers.d(5)
  *     groups      [{name, gid, declaration}], likewise
- *     storage     {kind: device|export|directory, filesystem, mounted_at, used_as}; `filesystem` is
- *                 "" for an empty device, `mounted_at` is set if the data is on the device already,
- *                 and `used_as` if one of `devices` is the same disk
+ *     storage     {kind: device|export|directory|mirror, filesystem, mounted_at, used_as};
+ *                 `filesystem` is "" for an empty device, `mounted_at` is set if the data is on the
+ *                 device already, and `used_as` if one of `devices` is the same disk
  *     notes       sentences about the service that its administrator should read
  *     gaps        sentences about what could not be found out
  *
@@ -50,6 +51,7 @@
 #define HOLDFAST_RESOURCES_INSPECT_DISCOVERY_PROTOCOL_H
 
 #define DISCOVERY_VERB "discover"
+#define DISCOVERY_MIRROR "mirror"
 #define DISCOVERY_WITHHELD "<withheld>"
 #define DISCOVERY_STORAGE_PARENT "/srv/holdfast" /* Proposed groups mount their storage there. */
 

@@ -165,6 +165,8 @@ static const char *find_among(struct subject *s, const struct found_path *device
 
 static struct storage examine_any(struct subject *s, const char *given, const struct value *used)
 {
+    if (strcmp(given, DISCOVERY_MIRROR) == 0) /* `holdfast mirror create` checks the disks. */
+        return (struct storage){.kind = DISCOVERY_MIRROR, .filesystem = "ext4"};
     if (filesystem_is_nfs("", given)) {
         subject_gap(s, "The export %s was not tried. It needs no_root_squash.", given);
         return (struct storage){.kind = "export", .filesystem = "nfs"};

@@ -1,10 +1,12 @@
 """`holdfast mirror create` up to the first start of the mirror, which needs a kernel with DRBD."""
 import contextlib
 import os
+import shlex
 import shutil
 import subprocess
 import tomllib
 
+import msgpack
 import pytest
 from harness import BIN, ROOMY_LEASE_MS, Cluster
 
@@ -17,6 +19,11 @@ DRIVER = """#!/bin/sh
 PATH={top}/bin:$PATH
 [ "$1" = could-start ] || exec setpriv --euid 65534 {top}/mirror "$@"
 {top}/mirror "$@" | if [ -e {top}/lacks ]; then cat; else grep -v '^obstacle=.* \\(DRBD\\|install\\)'; fi
+"""
+# The file `found` stands for what the node finds out about a service.
+MONITOR = """#!/bin/sh
+[ "$1" = discover ] || exec {top}/monitor "$@"
+cat >/dev/null; cat {top}/found
 """
 
 
@@ -63,10 +70,11 @@ def site(tmp_path_factory):
     for name in ("bin", "drivers", "data"):
         (top / name).mkdir()
     for program in ("holdfastd", "holdfast-monitor", "drivers/mirror"):
-        shutil.copy(BIN / program, top)
+        shutil.copy(BIN / program, top / os.path.basename(program).removeprefix("holdfast-"))
     (top / "drivers/filesystem").symlink_to(BIN / "drivers/filesystem")
-    (top / "drivers/mirror").write_text(DRIVER.format(top=top))
-    (top / "drivers/mirror").chmod(0o755)
+    for name, script in (("drivers/mirror", DRIVER), ("holdfast-monitor", MONITOR)):
+        (top / name).write_text(script.format(top=top))
+        (top / name).chmod(0o755)
     (top / "bin/modprobe").symlink_to("/bin/false")
     (top / "data/orders").write_text("42\n")
     with (pytest.MonkeyPatch.context() as patch, loop_device(top / "1", 32) as one,
@@ -120,6 +128,31 @@ def test_a_refusal_changes_nothing(site):
         refusal = site.refusal("shop", site.data)
         (site.top / "lacks").unlink()
         assert "on n1, this kernel has no DRBD" in refusal
+
+
+@pytest.mark.parametrize("kind, key, needs", [("systemd", "ServiceName", "wiki-pages"),
+                                              ("docker", "Image", "wiki-disk")])
+def test_the_steps_of_init_create_what_its_file_needs(site, kind, key, needs):
+    (site.top / "found").write_bytes(msgpack.packb({
+        "type": kind, "name": "wiki", "running": True, "properties": {key: "wiki"},
+        "data": [{"path": str(site.data), "target": "/pages"}], "storage": {"kind": "mirror"},
+        "volumes": [{"source": "pages", "path": str(site.data), "target": "/pages"}]}))
+    init = "init", "wiki", "--node", "n2", "--watch", "0", "--data"
+    assert "a blank disk of n2" in site.cli(*init, "mirror", check=False).stderr
+    proposal = site.cluster.json("n3", *init, "mirror:n1:{},n2:{}".format(*site.disks))
+    check, create = (shlex.split(command)[1:-1] for step in proposal["steps"]
+                     for command in step["commands"] if "mirror create" in command)
+    site.cli(*check)
+    storage = site.cli(*create, "--dry-run").stdout
+    (site.top / "wiki.toml").write_text(storage + proposal["definition"])
+    assert site.cli("plan", site.top / "wiki.toml", check=False).returncode == 5
+    groups = tomllib.loads((site.top / "wiki.toml").read_text())["group"]
+    assert groups["wiki-mirror"]["resource"]["wiki-mirror"]["SeedNode"] == "n2"
+    resources = groups["wiki"]["resource"]
+    assert resources["wiki-app"]["needs"] == [needs] and proposal["group_exists"]
+    if kind == "docker":
+        assert resources["wiki-app"]["Volumes"] == ["/srv/holdfast/wiki/data/pages:/pages"]
+        assert "wiki-pages" not in resources
 
 
 def test_an_interrupted_command_is_repeated(site):

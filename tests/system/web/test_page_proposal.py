@@ -22,7 +22,7 @@ LogsDirectory=shop
 [Install]
 WantedBy=multi-user.target
 """
-DATA = "Where is the data to live? Holdfast copies none between nodes."
+DATA = "Where is the data to live?"
 ADDRESS = "At which floating IP will clients reach the service?"
 
 
