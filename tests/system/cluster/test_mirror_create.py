@@ -1,5 +1,6 @@
 """`holdfast mirror create` up to the first start of the mirror, which needs a kernel with DRBD."""
 import contextlib
+import json
 import os
 import shlex
 import shutil
@@ -88,8 +89,9 @@ def site(tmp_path_factory):
 
 def test_a_dry_run_prints_the_definition(site):
     before = site.cli("export").stdout
-    done = site.create("shop", f"db={site.data}/", "Encryption=off", "--dry-run", check=True)
-    groups = tomllib.loads(done.stdout)["group"]
+    done = site.create("shop", f"db={site.data}/", "Encryption=off", "--dry-run", "--json",
+                       check=True)
+    groups = json.loads(done.stdout)["group"]
     assert groups["shop-mirror"] == {"copies": "all", "state": "online", "resource": {
         "shop-mirror": {"type": "mirror", "Disks": [f"n1:{site.disks[0]}", f"n2:{site.disks[1]}"],
                         "Seed": [f"db={site.data}"], "SeedNode": "n2", "Port": 7700, "Minor": 100,

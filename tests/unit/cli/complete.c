@@ -21,8 +21,8 @@ static void expect_offers(const struct fake *f, const char *expected, const char
 Test(complete, offers_nouns_verbs_and_options)
 {
     OFFERS(NULL,
-           "cluster\nnode\ngroup\nresource\nguest\noperation\nwait\nfence\ndisk\naccess\ntoken\nver"
-           "sion\n"
+           "cluster\nnode\ngroup\nresource\nguest\noperation\nwait\nfence\ndisk\nmirror\naccess\n"
+           "token\nversion\n"
            "whoami\nuser\nlogin\nlogout\nnetwork\nattribute\nregistry\ntype\ninit\nexport\nimport\n"
            "plan\napply\n"
            "watch\nevents\nstories\nwhy\nreport\nreplay\nwhat-if\n",

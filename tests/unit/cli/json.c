@@ -150,6 +150,8 @@ Test(json, every_command_is_covered_here)
         found = found || commands[i].run == run_cluster_roll;
         /* This one needs a running service: tests/machines/types/test_init.py. */
         found = found || commands[i].run == run_init;
+        /* This one needs disks: tests/system/cluster/test_mirror_create.py. */
+        found = found || commands[i].run == run_mirror_create;
         /* These need a file: tests/system/cluster/test_definitions.py. */
         found = found || commands[i].operand == WORD_FILE;
         /* So do these: tests/machines/types/test_guest_commands.py. */
