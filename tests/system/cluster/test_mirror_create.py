@@ -19,7 +19,8 @@ pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not os.path.exists("/dev/lo
 DRIVER = """#!/bin/sh
 PATH={top}/bin:$PATH
 [ "$1" = could-start ] || exec setpriv --euid 65534 {top}/mirror "$@"
-{top}/mirror "$@" | if [ -e {top}/lacks ]; then cat; else grep -v '^obstacle=.* \\(DRBD\\|install\\)'; fi
+{top}/mirror "$@" |
+    if [ -e {top}/lacks ]; then cat; else grep -v '^obstacle=.* \\(DRBD\\|install\\)'; fi
 """
 # The file `found` stands for what the node finds out about a service.
 MONITOR = """#!/bin/sh
