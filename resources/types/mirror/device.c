@@ -159,14 +159,15 @@ const char *device_remove(struct mirror *m)
 }
 
 /* Without a fencing policy, DRBD takes a Consistent disk for up to date. A resync uses what the
- * service leaves of the disks and the network, but at least 20 MB/s. */
+ * service leaves of the disks and the network, but at least 20 MB/s. It keeps only 1 MiB in flight,
+ * because the service's writes queue behind that. */
 const char *device_attach(struct mirror *m, bool is_trusted)
 {
     return mirror_run(
         m, "attaching the disk",
         "drbdmeta $1 v08 \"$3\" internal apply-al\n"
         "drbdsetup attach $1 \"$3\" \"$3\" internal --fencing=$4 --on-io-error=detach "
-        "--c-fill-target=8192 --c-min-rate=20480 --c-max-rate=4194304",
+        "--c-fill-target=2048 --c-min-rate=20480 --c-max-rate=4194304",
         ARGUMENTS(m->disk_path, is_trusted ? "dont-care" : "resource-and-stonith"));
 }
 

@@ -112,7 +112,8 @@ const char *link_connect(struct mirror *m, bool yields_to_peer)
     return mirror_run(m, "connecting to the peer",
                       "drbdsetup connect $2 $3 $4 --protocol=C --cram-hmac-alg=sha256 "
                       "--shared-secret=\"$5\" --discard-my-data=$6 --max-buffers=8000 "
-                      "--connect-int=2 --ping-int=2 --ping-timeout=20 --timeout=50 --ko-count=2",
+                      "--connect-int=5 --socket-check-timeout=5 "
+                      "--ping-int=2 --ping-timeout=20 --timeout=50 --ko-count=2",
                       ARGUMENTS(drbd_address(m, false), drbd_address(m, true), m->secret,
                                 yields_to_peer ? "yes" : "no"));
 }

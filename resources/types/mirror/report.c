@@ -82,7 +82,7 @@ static const char *find_lasting_trouble(struct mirror *m)
             "both disks are blank, although the mirror had data: correct Disks, or "
             "begin anew with `holdfast attribute delete %s`",
             shell_operand(mirror_text(m, RECORD_PREFIX "%s", m->d->copy.instance)).text);
-    if (v->has_record && !v->is_seeding && f->device.disk >= DRBD_OUTDATED &&
+    if (v->has_record && (!v->is_seeding || v->is_seed) && f->device.disk >= DRBD_OUTDATED &&
         f->device.link < DRBD_SYNCING && !mirror_is_current(f) && !v->peer_has_score &&
         !v->peer_may_be_primary)
         return mirror_text(m,
