@@ -1,6 +1,7 @@
 #include "node/services/resource_draft.h"
 
 #include "base/text.h"
+#include "groupmgr/state/record.h"
 #include "resources/schema/types.h"
 
 enum { ITEMS_MAX = 64 }; /* A draft's further properties and dependencies are ignored. */
@@ -38,12 +39,13 @@ static void set_draft_properties(struct resource *r, const struct value *map, st
 static struct resource *make_draft_resource(const struct cluster *c, const struct value *params,
                                             struct group *g, struct arena *a)
 {
-    struct resource *r = arena_alloc(a, sizeof *r);
+    struct resource_record *record = arena_alloc(a, sizeof *record);
+    struct resource *r = &record->resource;
     const char *name = value_text_or(params, "name", NAME_BYTES_MAX, "");
     const char *type = value_text_or(params, "type", NAME_BYTES_MAX, "");
 
     if (cluster_resource_by_name(c, name) != NULL) {
-        *r = *cluster_resource_by_name(c, name);
+        *record = *resource_record(cluster_resource_by_name(c, name));
         r->id = 0;
         return r;
     }
@@ -62,16 +64,18 @@ const struct resource *resource_draft(const struct cluster *c, const struct valu
                                       struct arena *a)
 {
     const struct value *providers = value_get_array(params, "providers");
-    struct group *g = arena_alloc(a, sizeof *g);
+    struct group_record *record = arena_alloc(a, sizeof *record);
+    struct group *g = &record->group;
     const char *group = value_text_or(params, "group", NAME_BYTES_MAX, "its group");
     const char *name = value_text_or(params, "name", NAME_BYTES_MAX, "");
 
     if (cluster_resource_by_name(c, name) != NULL)
         return cluster_resource_by_name(c, name);
     if (cluster_group_by_name(c, group) != NULL)
-        *g = *cluster_group_by_name(c, group);
+        *record = *group_record(cluster_group_by_name(c, group));
     else
-        g->name = arena_printf(a, "%s", group);
+        *record = (struct group_record){.group.name = arena_printf(a, "%s", group),
+                                        .cluster = (struct cluster *)c};
     struct resource *r = make_draft_resource(c, params, g, a);
     if (r == NULL || providers == NULL)
         return r;

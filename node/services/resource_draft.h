@@ -9,8 +9,8 @@
  * `group`, `properties` (strings only) and `providers` (each described in the same way). NULL:
  * `params` describe no resource.
  *
- * A draft has the id 0, and borrows from `c` and the arena. Neither it nor its group is in the
- * state: pass them only to functions that read their fields. */
+ * A draft has the id 0, and borrows from `c` and the arena. It and its group are whole records,
+ * so that no query reads beyond them. Neither is in the state, and a new group has no owner. */
 const struct resource *resource_draft(const struct cluster *c, const struct value *params,
                                       struct arena *a);
 

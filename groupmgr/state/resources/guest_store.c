@@ -12,8 +12,7 @@
 
 const struct held_guest *resource_held_guest(const struct resource *r)
 {
-    /* A draft of a resource has the id 0, and is not part of a record. */
-    return r->id != 0 ? resource_record(r)->held : NULL;
+    return resource_record(r)->held;
 }
 
 const struct guest_version *held_guest_newest(const struct held_guest *h)

@@ -32,8 +32,7 @@ void state_paths_name_directory(const struct cluster *c, struct resource_record 
 
 struct guest_directory resource_guest_directory(const struct resource *r)
 {
-    /* A draft of a resource has the id 0, and is not part of a record. */
-    uint64_t stamp_ms = r->id != 0 ? resource_record(resource_definition(r))->directory_ms : 0;
+    uint64_t stamp_ms = resource_record(resource_definition(r))->directory_ms;
     struct guest_directory directory = {};
 
     if (stamp_ms != 0)
