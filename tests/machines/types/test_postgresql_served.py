@@ -145,6 +145,21 @@ def test_a_standby_without_an_installed_extension_is_named_refused_and_chosen_la
 
 
 @long
+def test_a_standby_with_an_older_package_of_an_extension_is_named(db):
+    _, older, newer = db.whole()
+    directory = "cd /usr/share/postgresql/*/extension"
+    older.sh(f"""{directory}; mkdir away; mv hstore--1.[7-9]--*.sql away
+                 sed -i.away "s/^default_version.*/default_version = '1.7'/" hstore.control""")
+    db.sql("CREATE EXTENSION hstore VERSION '1.7'; ALTER EXTENSION hstore UPDATE")
+    assert "or update it" in db.says(older, "lacks the extension hstore")
+    assert "extension" not in db.notice(newer)
+    older.sh(f"{directory}; mv away/* .; rmdir away; mv hstore.control.away hstore.control")
+    db.stops_saying(older, "extension")
+    db.sql("DROP EXTENSION hstore")
+    db.whole()
+
+
+@long
 def test_what_may_differ_between_nodes_is_no_warning(db):
     _, standby, _ = db.whole()
     with (appended("postgresql.conf", "work_mem = 77MB", standby),

@@ -13,20 +13,30 @@ constexpr uint32_t QUERY_MS = 1000;
 #define TO_ASCII "'[^ -~]', '?', 'g'"
 
 /* The argument is an OID. The query gets the node's files, and the first database from there on. */
-#define NODE_QUERY                                                                              \
-    "SELECT (SELECT string_agg(f, ' ' ORDER BY f COLLATE \"C\") FROM (SELECT name::text FROM "  \
-    "pg_available_extensions UNION ALL SELECT pg_ls_dir(" LIBRARIES ")) AS one (f)) AS files, " \
-    "d.*, regexp_replace(datname, " TO_ASCII ") AS shown FROM (SELECT) AS one LEFT JOIN "       \
-    "(SELECT oid, datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND "      \
+#define NODE_QUERY                                                                         \
+    "SELECT (SELECT string_agg(f, ' ' ORDER BY f COLLATE \"C\") FROM ("                    \
+    "SELECT concat(name, default_version) FROM pg_available_extensions UNION ALL "         \
+    "SELECT pg_ls_dir(" LIBRARIES ")) AS one (f)) AS files, "                              \
+    "d.*, regexp_replace(datname, " TO_ASCII ") AS shown FROM (SELECT) AS one LEFT JOIN "  \
+    "(SELECT oid, datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2 AND " \
     "oid::bigint >= %" PRIu64 " ORDER BY oid LIMIT 1) d ON true"
 
-/* The query gets an extension without its control file, or without a library of its functions,
- * which may belong to another version of its package. */
+/* Newer packages drop the scripts of old versions, so a missing script alone proves nothing. */
+#define PACKAGE_IS_OLDER                                                                         \
+    "EXISTS (SELECT FROM pg_available_extensions a WHERE a.name = extname AND CASE WHEN "        \
+    "string_to_array(substring(extversion FROM '^\\d+(?:\\.\\d+)*'), '.')::numeric[] > "         \
+    "string_to_array(substring(default_version FROM '^\\d+(?:\\.\\d+)*'), '.')::numeric[] THEN " \
+    "(extname, extversion) NOT IN (SELECT name, version FROM pg_available_extension_versions) "  \
+    "END)"
+
+/* The query gets an extension without its control file, with an older package, or without a library
+ * of its functions. */
 static const char missing_query[] =
     "SELECT regexp_replace(extname, " TO_ASCII ") AS name FROM pg_extension e WHERE extname NOT IN "
-    "(SELECT name FROM pg_available_extensions) OR EXISTS (SELECT FROM (SELECT DISTINCT probin "
-    "FROM pg_depend JOIN pg_proc p ON p.oid = objid WHERE classid = 'pg_proc'::regclass AND "
-    "refclassid = 'pg_extension'::regclass AND refobjid = e.oid AND "
+    "(SELECT name FROM pg_available_extensions) OR " PACKAGE_IS_OLDER " OR EXISTS (SELECT FROM "
+    "(SELECT DISTINCT probin FROM pg_depend JOIN pg_proc p ON p.oid = objid WHERE "
+    "classid = 'pg_proc'::regclass AND refclassid = 'pg_extension'::regclass AND "
+    "refobjid = e.oid AND "
     "probin ~ '^(\\$libdir/|[^/]+$)') l WHERE current_setting('dynamic_library_path') = '$libdir' "
     "AND (pg_stat_file(" LIBRARIES " || '/' || regexp_replace(replace(probin, '$libdir/', ''), "
     "'(\\.so)?$', '.so'), true)).size IS NULL) ORDER BY 1 LIMIT 1";
@@ -65,7 +75,8 @@ static const char *check_database(struct instance *in, const struct session *s, 
     if (outcome == SQL_DONE && in->report.lacks_extension != 0)
         return instance_text(in,
                              "this node lacks the extension %s, which the database %s uses, so "
-                             "queries that need it fail here: install its package on this node",
+                             "queries that need it fail here: install its package on this node, "
+                             "or update it",
                              sql_text(&login, 0, "name"), sql_text(s, 0, "shown"));
     if (outcome == SQL_DONE || outcome == SQL_SILENT || !differs)
         return nullptr;

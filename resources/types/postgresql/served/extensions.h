@@ -1,5 +1,5 @@
-/* Finds an extension that a database has installed, and whose files this node lacks. Blocks for two
- * seconds at most.
+/* Finds an extension that a database has installed, and whose files or version this node lacks.
+ * Blocks for two seconds at most.
  *
  * Only a login to a database shows its extensions. So each copy publishes a digest of the files
  * that it has, and goes through its databases only after its start, after a change, and while the
