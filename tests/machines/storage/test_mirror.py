@@ -11,8 +11,6 @@ from rounds import count, in_lab, progress
 from safety import Violation
 from storage_lab import until
 
-pytestmark = pytest.mark.safety
-
 
 def with_quorum(*kinds):
     return pytest.mark.parametrize("quorum", [in_lab(f"mirror-{one}", one) for one in kinds])
