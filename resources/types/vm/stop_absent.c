@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "resources/schema/given_vm.h"
 #include "resources/types/vm/absence.h"
+#include "resources/types/vm/gate/gate.h"
 #include "resources/types/vm/jobs.h"
 #include "resources/types/vm/managed_save.h"
 #include "resources/types/vm/stop.h"
@@ -35,6 +36,9 @@ static bool await_foreign_start(struct guest *g)
     uint64_t since_ms = driver_clock_ms();
     enum whereabouts found;
 
+    /* A stop may have replaced the driver that had the permit. */
+    if (limit_ms != 0 && g->name != nullptr && guest_lock_name(g))
+        gate_permit_starts(g);
     driver_progress(limit_ms, "libvirt to finish its start of the guest");
     while ((found = whereabouts_find(g, STEP_MS)) == GUEST_STARTING &&
            driver_clock_ms() - since_ms < limit_ms &&

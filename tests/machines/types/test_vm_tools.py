@@ -177,6 +177,11 @@ def test_a_resource_does_not_stop_before_a_revert_is_over(vm, words, state):
             vm.n1.holdfast(*words.format(name=vm.name, group=vm.group).split())
             time.sleep(3)  # A stop that did not wait would be over by now.
             assert shown(vm)["state"] != state
+            if state == "Offline":  # The stop itself replaces a driver that is in a call.
+                vm.crash_driver()
+                permit = f"/run/libvirt/qemu/{vm.name}.permit"
+                wait_for(lambda: not vm.n1.succeeds(f"flock -ns {permit} true"),
+                         "the next driver permits the revert", 60)
         vm.wait(state)
     assert vm.places() == [] and vm.name not in vm.virsh("list --name").split()
     assert ("saved" in vm.states()) == (state == "Offline")
@@ -401,6 +406,7 @@ def test_an_interrupted_resume_neither_raises_an_alarm_nor_ends_the_check(vm):
             arrives()
             vm.n1.sh(f"kill -STOP {vm.drivers()[0]}")
         wait_for(lambda: "starting" not in vm.virsh(f"domstate --reason {vm.name}"), "it is paused")
+        image.touch()  # Only older versions of QEMU write to the header before the guest runs.
         vm.n1.holdfast("resource", "fail", vm.name)
         vm.wait("Failed")
         vm.offline()
@@ -409,9 +415,7 @@ def test_an_interrupted_resume_neither_raises_an_alarm_nor_ends_the_check(vm):
     vm.online()
     vm.virsh(f"checkpoint-create-as {vm.name} monday")  # QEMU flags its bitmap as in use.
     vm.offline()
-    saved_at = image.stat().st_mtime_ns
     interrupt_resume()
-    assert image.stat().st_mtime_ns != saved_at
     interrupt_resume()
     image.touch()
     assert "has changed since the guest was saved" in refusal_of_start(vm)
