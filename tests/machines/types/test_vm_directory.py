@@ -77,6 +77,14 @@ def test_a_node_that_does_not_see_the_directory_does_not_start_the_guest(nodes, 
     assert variables(vm, n2) == "first"
 
 
+def test_variables_that_a_tool_has_removed_from_the_owner_come_back(vm):
+    vm.must("online")
+    vm.offline("turn-off")
+    variables_file(vm, vm.n1).unlink()  # As `virsh undefine --nvram` does.
+    vm.must("online")
+    assert variables(vm, vm.n1) == "first"
+
+
 @long
 def test_the_directory_follows_a_state_path_that_is_changed_before_the_first_start(nodes, vm):
     wait_for(lambda: list(vm.n1.path(vm.state_path).glob("*/*/nvram")), "they are stored", 60)

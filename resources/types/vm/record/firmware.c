@@ -172,7 +172,7 @@ bool firmware_restore(enum firmware_part part, const char *path, const struct ke
 
     if (is_not_regular_file(path) || (exists && kept->has_gap))
         return true;
-    if (marker_matches_run(path, kept->path, a)) {
+    if (exists && marker_matches_run(path, kept->path, a)) {
         file_copy(path, copy); /* Update the stored copy, in case this start is interrupted. */
         return true;
     }
