@@ -8,7 +8,7 @@
 #include "resources/types/mirror/instance.h"
 
 /* Start the seeding, or see how far it is, and set `m->copy_percent`. Once all is copied, this ends
- * `is_seeding` in the record. A repeated seeding starts anew, but never replaces a whole one. */
+ * `is_seeding` in the record. A repeated seeding starts again, but never replaces a whole one. */
 const char *file_system_continue_seeding(struct mirror *m);
 /* Start or finish fitting the device and the file system to disks that have both grown. */
 const char *file_system_continue_growing(struct mirror *m);

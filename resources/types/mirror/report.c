@@ -80,14 +80,14 @@ static const char *find_lasting_trouble(struct mirror *m)
         return mirror_text(
             m,
             "both disks are blank, although the mirror had data: correct Disks, or "
-            "begin anew with `holdfast attribute delete %s`",
+            "begin again with `holdfast attribute delete %s`",
             shell_operand(mirror_text(m, RECORD_PREFIX "%s", m->d->copy.instance)).text);
     if (v->has_record && (!v->is_seeding || v->is_seed) && f->device.disk >= DRBD_OUTDATED &&
         f->device.link < DRBD_SYNCING && !mirror_is_current(f) && !v->peer_has_score &&
         !v->peer_may_be_primary)
         return mirror_text(m,
                            "this disk may lack writes that only %s has, so it waits for that node. "
-                           "If they are lost for good, promote it with %s",
+                           "If they are lost permanently, promote it with %s",
                            m->peer, consent_command(m, CONSENT_PREFIX));
     if (v->peer_runs && !v->peer_lacks_disk && v->peer_mark != MARK_DIVERGED &&
         f->device.disk >= DRBD_INCONSISTENT && f->device.link < DRBD_SYNCING)

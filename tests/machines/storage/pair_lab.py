@@ -71,7 +71,7 @@ class SpareDisk:
         self.use("working")
 
     def erase(self):
-        self.guest.site.run(f"fallocate --punch-hole -l {self.megabytes}M {self.guest.folder}/spare")
+        self.guest.site.run(f"fallocate -p -l {self.megabytes}M {self.guest.folder}/spare")
 
     def grow(self, megabytes):
         self.megabytes += megabytes

@@ -70,7 +70,7 @@ static void make_history(struct mirror_world *w, unsigned short seed[static 3], 
 
 enum { ENDING_REPAIR = 2, ENDINGS };
 
-/* Each history has three endings: node 0 or 1 is lost for good, or all is repaired. */
+/* Each history has three endings: node 0 or 1 is lost permanently, or all is repaired. */
 static const char *try_ending(struct mirror_world w, int ending, FILE *story)
 {
     w.story = story;

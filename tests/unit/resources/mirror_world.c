@@ -625,7 +625,7 @@ void mirror_world_heal(struct mirror_world *w)
 
 void mirror_world_lose_node(struct mirror_world *w, int n)
 {
-    static const struct event_type loss = {.text = "is lost for good", .happen = cut_power};
+    static const struct event_type loss = {.text = "is lost permanently", .happen = cut_power};
     const struct mirror_node *survivor = &w->nodes[!n];
     bool is_promised = is_in_sync(w, 0) && is_in_sync(w, 1) && !survivor->driver.is_stalled &&
                        !survivor->lags && !w->cluster.is_seeding;

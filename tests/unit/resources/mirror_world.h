@@ -132,7 +132,7 @@ struct mirror_world mirror_world_make(enum flaw flaw);
 bool mirror_world_try(struct mirror_world *w, const struct event_type *event, int n);
 /* Repair everything, and check that the copies come to be in sync, with one of them promoted. */
 void mirror_world_heal(struct mirror_world *w);
-/* Cut a node's power for good, and check that the other is promoted if both were in sync. */
+/* Cut a node's power permanently, and check that the other is promoted if both were in sync. */
 void mirror_world_lose_node(struct mirror_world *w, int n);
 
 #endif
