@@ -72,10 +72,11 @@ static const char *find_lasting_trouble(struct mirror *m)
     const struct mirror_view *v = &f->view;
 
     if (v->mark == MARK_DIVERGED && f->content != CONTENT_BLANK)
-        return mirror_text(m,
-                           "this disk may have writes that %s lost in a forced promotion. Mount %s "
-                           "read-only to rescue them; then unmount it, and give them up with %s",
-                           m->peer, m->disk_path, consent_command(m, DISCARD_PREFIX));
+        return mirror_text(
+            m,
+            "this disk may have writes that %s lost in a forced promotion. Rescue them "
+            "with `mount -t ext4 -o ro %s /mnt`; then unmount it, and give them up with %s",
+            m->peer, shell_path(m->disk_path).text, consent_command(m, DISCARD_PREFIX));
     if (f->content == CONTENT_BLANK && v->has_record && !v->is_seeding && v->peer_is_blank)
         return mirror_text(
             m,

@@ -73,8 +73,8 @@ def test_a_copy_that_is_behind_is_promoted_only_by_force(scene):
     missing = writer.lost(behind)
     lost.boot()
     wait_for_state(lab, lost, "diverged")
-    rescued = lost.sh(f"mount --mkdir -o ro {SPARE} /run/rescue; cat /run/rescue/data/*/numbers; "
-                      "umount /run/rescue")
+    rescued = lost.sh(f"mount --mkdir -t ext4 -o ro {SPARE} /run/rescue\n"
+                      "cat /run/rescue/data/*/numbers; umount /run/rescue")
     assert missing and all(str(one.number) in rescued for one in missing)
     lab.holdfast(f"attribute set discard-{MIRROR}=yes --node {lost.name}")
     wait_until_in_sync(lab)
