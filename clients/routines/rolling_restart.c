@@ -89,11 +89,20 @@ static struct setback move_colocated_groups(struct routine *r, const struct valu
     return (struct setback){0};
 }
 
-/* Wait for a restarted clone instance's first health check: the instance is Online before that. */
-static struct setback await_health_check(struct routine *r, struct action *restart)
+static bool has_failed_since(const struct value *copy, const struct value *before)
+{
+    return value_number(copy, "restarts") != 0 &&
+           (value_number(copy, "restarts") != value_number(before, "restarts") ||
+            value_number(copy, "restarts_since_ms") != value_number(before, "restarts_since_ms"));
+}
+
+/* Wait for a restarted clone instance's first health check: the instance is Online before that. A
+ * start that has succeeded only at a later try may have fallen back to the old configuration. */
+static struct setback await_health_check(struct routine *r, struct action *restart,
+                                         const struct value *before)
 {
     const struct value *started = routine_read(r, "resource.get", restart->name, r->arena);
-    bool lasts = true;
+    bool lasts = !has_failed_since(started, before);
 
     for (bool waits = true; waits && lasts && routine_sleep(r, ROUTINE_POLL_MS);) {
         [[gnu::cleanup(arena_release)]] struct arena a = {0};
@@ -118,12 +127,13 @@ static struct setback restart_clone_instance(struct routine *r, const struct val
         arena_printf(r->arena, "%s%s", value_text(resource, "group"), strchr(copy, '@'));
     struct action action = {"resource.restart", copy, member,
                             .flags = r->ignores_locks ? FLAG_IGNORE_LOCKED : 0, .notice = ""};
+    const struct value *former = routine_read(r, "resource.get", copy, r->arena);
     const char *fault = NULL;
 
     routine_print(r, "restarting %s", copy);
     if (!action_begin(r, &action) || !action_await(r, &action))
         return action.setback;
-    const struct setback health = await_health_check(r, &action);
+    const struct setback health = await_health_check(r, &action, former);
     if (health.reason != NULL)
         return health;
     uint64_t end_ms = clock_boot_ms() + SCORE_WAIT_MS;
