@@ -32,6 +32,33 @@ def test_a_missing_library_does_not_undo_a_setting_that_was_reloaded(db):
     db.stops_saying(standby, "last good")
 
 
+def test_a_rolling_restart_ends_at_the_first_copy_that_falls_back(db):
+    primary, *standbys = db.whole()
+    db.set("Settings=shared_preload_libraries=absent")
+    for node in db.nodes:
+        db.says(node, "a restart is needed")
+    done = primary.machine.try_run("holdfast", "resource", "restart", "server", "--rolling")
+    assert "has failed after its restart" in done.stderr
+    assert (done.stdout + done.stderr).count("restarting") == 1
+    db.set("Settings=")
+    for node in standbys:
+        db.stops_saying(node, "last good")
+    assert db.whole()[0] is primary
+
+
+def test_a_setting_is_not_blamed_for_damaged_wal(db):
+    standby = db.whole()[1]
+    db.set("Settings=shared_preload_libraries=pg_stat_statements")
+    db.says(standby, "a restart is needed")
+    offline(standby)
+    standby.sh(f"truncate -s 0 {DATA}/pg_wal/0*")
+    online(standby)
+    wait_for(lambda: "the clone has finished" in db.log(standby), "it is cloned", PATIENCE_S)
+    db.whole()
+    db.stops_saying(standby, "last good")
+    db.set("Settings=")
+
+
 def test_a_server_with_an_unusable_key_does_not_start_without_tls(db):
     standby = db.whole()[1]
     for node in db.nodes:

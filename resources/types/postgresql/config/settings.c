@@ -435,6 +435,11 @@ void settings_record_start_result(struct instance *in, bool has_answered)
         settings_write(in, "postgresql.conf", good, &changed);
 }
 
+void settings_forget_refusal(struct instance *in)
+{
+    unlink(work_path(in, "refused.conf"));
+}
+
 void settings_record_reload(struct instance *in, const char *held)
 {
     static uint64_t last_digest;

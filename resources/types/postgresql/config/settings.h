@@ -80,6 +80,9 @@ const char *settings_prepare_start(struct instance *in, const char *role, const 
 /* Record whether the started server has answered. Some settings pass the parser and still prevent a
  * start, such as a missing library; the next start then uses the last good postgresql.conf. */
 void settings_record_start_result(struct instance *in, bool has_answered);
+/* Give the refused configuration another try: the data, which is now repaired, may have been what
+ * kept the server from starting. */
+void settings_forget_refusal(struct instance *in);
 /* Record that the running server works with postgresql.conf, so that a failed start undoes no
  * setting that a reload has put in force. `held`: lines with the present values of the settings
  * that wait for a restart. A text counts at the second call in a row, when its reload is over. */

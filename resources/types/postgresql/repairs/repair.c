@@ -175,6 +175,7 @@ static void finish_repair(struct instance *in, const char *what, const char *fau
         return;
     }
     node_files_note_copy(in);
+    settings_forget_refusal(in);
     driver_log("%s has finished", what);
 }
 
