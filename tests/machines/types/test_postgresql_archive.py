@@ -132,9 +132,10 @@ def test_archive_settings_that_are_dropped_by_mistake_are_named_and_leave_no_hol
 
 @long
 def test_a_queue_that_the_archive_command_drops_is_archived_again(db):
+    """The command drops the files so slowly that the driver sees the last one wait alone."""
     primary = db.whole()[0]
     dropping = ARCHIVING[1].replace(
-        "=", "=test -e /shared/drop -a -e pg_wal/archive_status/%f.ready && exit 0; ", 1)
+        "=", "=test -e /shared/drop -a -e pg_wal/archive_status/%f.ready && exec sleep 3; ", 1)
     db.set(*(f"Settings={one}" for one in (ARCHIVING[0], dropping, RESTORE)))
     wait_for(lambda: "drop" in db.sql("SHOW archive_command")[0], "it is reloaded")
     with archive_away(db):
@@ -144,6 +145,8 @@ def test_a_queue_that_the_archive_command_drops_is_archived_again(db):
         primary.sh("touch /shared/drop")
         db.local(primary, "SELECT pg_reload_conf()")
         db.says(primary, HOLE)
+        wait_for(lambda: not primary.succeeds(f"ls {DATA}/pg_wal/archive_status/*.ready"),
+                 "the queue is dropped", PATIENCE_S)
         primary.sh("rm /shared/drop")
     assert_restore_has_all(db)
 

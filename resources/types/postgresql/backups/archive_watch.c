@@ -207,7 +207,7 @@ void archive_watch_backlog(struct instance *in, struct ledger *l, uint64_t waiti
     if (is_idle && watch.backlog != 0 && l->next > watch.backlog) {
         ask_for_segments(in, l, (struct wal_range){l->timeline, watch.backlog, l->next});
         watch.was_backlog = true;
-        watch.backlog = 0;
+        watch.backlog = waiting > 0 ? l->next : 0; /* The rest of the queue may be dropped, too. */
     } else if (is_idle && watch.unseen.end != 0) {
         ask_for_segments(in, l, watch.unseen);
         watch.was_backlog = false;
