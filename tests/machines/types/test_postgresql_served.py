@@ -116,14 +116,16 @@ def test_a_standby_without_the_primarys_ca_is_named_and_refused_until_the_file_a
 
 @long
 @pytest.mark.parametrize(("files", "library"), [
-    ("share/postgresql/*/extension/hstore.control", "$libdir/hstore"),
-    ("lib/postgresql/*/lib/hstore.so", "$libdir/hstore"),
-    ("lib/postgresql/*/lib/hstore.so", "hstore")])
+    ("sharedir/extension/hstore.control", "$libdir/hstore"),
+    ("pkglibdir/hstore.so", "$libdir/hstore"),
+    ("pkglibdir/hstore.so", "hstore")])
 def test_a_standby_without_an_installed_extension_is_named_refused_and_chosen_last(db, files,
                                                                                    library):
     """A connection string needs quotes for this database's name."""
     primary, lacking, other = db.whole()
-    lacking.sh(f"for f in /usr/{files}; do mv $f $f.away; done")
+    directory, name = files.split("/", 1)
+    path = f"$({PROGRAMS}/pg_config --{directory})/{name}"
+    lacking.sh(f"mv {path} {path}.away")
     db.sql('CREATE DATABASE "my shop"')
     as_postgres(primary, f"psql -h $(sed -n 5p {DATA}/postmaster.pid) 'my shop' -X1 <<'END'\n"
                          f"CREATE EXTENSION hstore; UPDATE pg_proc SET probin = '{library}' "
@@ -138,7 +140,7 @@ def test_a_standby_without_an_installed_extension_is_named_refused_and_chosen_la
     db.goes_on()
     assert db.primary() is other
     power_on(primary)
-    lacking.sh(f"for f in /usr/{files}.away; do mv $f ${{f%.away}}; done")
+    lacking.sh(f"mv {path}.away {path}")
     db.stops_saying(lacking, "extension")
     db.whole()
     db.sql('DROP DATABASE "my shop"')
