@@ -73,7 +73,7 @@ def fetch_kernel(folder: pathlib.Path) -> str:
     image = re.search(r"Depends: (linux-image-\S+)", run("apt-cache", "depends", PACKAGE))
     assert image is not None
     run("apt-get", "download", image[1], cwd=folder)
-    run("dpkg-deb", "--extract", *folder.glob("*.deb"), folder)
+    unpack(next(folder.glob("*.deb")), folder)
     version = next((folder / "lib/modules").iterdir()).name
     run("depmod", "--basedir", folder, version)
     return version
