@@ -1,5 +1,6 @@
 """Types in the how-to pages for a guest's backup and restore, with libvirt and virtnbdbackup."""
 import contextlib
+import re
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -22,10 +23,10 @@ WARNING = "must be a full one"
 
 
 def shell(host: Host) -> Shell:
-    """The backup tools can report an error, and yet exit with 0."""
+    """The backup tools can report an error, and yet exit with 0. Newer ones print colours."""
     def run(script: str) -> tuple[int, str]:
         exit_status, output = machine_shell(host.machine.try_run)(script)
-        return exit_status or int("ERROR" in output), output
+        return exit_status or int("ERROR" in output), re.sub(r"\x1b\[\d+m", "", output)
     return run
 
 
