@@ -543,7 +543,8 @@ def test_a_hanging_archive_and_logical_slots_are_named_and_hold_up_no_switchover
                          "--timeout", PATIENCE_S)
         assert db.whole()[0] is target
         assert "archive_command hangs" in db.log(primary)
-        db.says(primary, "nobody uses the replication slots feed")
+        # From version 16 on, the replay may invalidate the slot before it is named as unused.
+        db.says(primary, "pg_drop_replication_slot('feed')")
 
 
 @long

@@ -125,7 +125,7 @@ def test_after_a_forced_recovery_the_promotion_needs_consent_and_keeps_later_com
         for node in rest:
             kept, = replaced(node)
             as_postgres(node, f"rm -f {kept}/postmaster.pid {kept}/standby.signal; "
-                              f"pg_ctl -D {kept} -l ~/log -o '-p 5499 -k /tmp' start")
+                              f"pg_ctl -D {kept} -l ~/log -o '-p 5499 -k /tmp -c ssl=off' start")
             found.append(as_postgres(node, "psql -h /tmp -p 5499 -XAtc 'TABLE later' || :"))
         assert "42" in found
 
