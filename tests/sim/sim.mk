@@ -94,7 +94,7 @@ DATABASE_DRIVER := $(addprefix $(BUILD)/database/, \
     archive_watch archiver spool) cluster cutoff driver primary promotion recovery repairs/repair round rules shutdown \
     slots/retention standby state waiting))
 $(call test_program,sim-database,sim/database/*.c sim/rng.c sim/excuse.c, \
-    $(DATABASE_DRIVER) $(NET) $(BASE))
+    $(DATABASE_DRIVER) $(BUILD)/resources/driver/copy_view.o $(NET) $(BASE))
 $(BUILD)/tests/sim-database: private LINK_FLAGS = -Wl,--wrap=arena_printf
 $(BUILD)/database/%.o: LAST += -include tests/sim/database/redirect.h -DSIMULATED_DRIVER \
     -fno-lto -fno-data-sections -fno-common

@@ -348,6 +348,8 @@ char *instance_read_file(struct instance *in, const char *path)
                       : NULL;
 }
 
+void settings_forget_refusal(struct instance *) {}
+
 const char *settings_restore_command(struct instance *in)
 {
     (void)in;
