@@ -162,7 +162,8 @@ static int find_data_node(struct creation *m, const char **ret)
     VALUE_EACH (item, value_get(group, "resources")) {
         const char *name = value_text(item, "name");
 
-        if ((status = cli_read(m->cli, "resource.get", name, nullptr, &resource)) != CLI_DONE)
+        status = cli_read(m->cli, "resource.get", name, nullptr, &resource);
+        if (status != CLI_DONE)
             return status;
         VALUE_EACH (place, value_get(resource, "data_places")) {
             const char *path = value_text(place, "path");
@@ -200,7 +201,8 @@ static int choose_seed(struct creation *m, struct survey *s)
         return refuse(
             m, arena_printf(m->a, "the data is on %s, so one of the disks must be there", node));
     m->q.seed_node = m->q.disks[side].node;
-    if ((status = survey_nodes(m, s)) != CLI_DONE)
+    status = survey_nodes(m, s);
+    if (status != CLI_DONE)
         return status;
     if (node == nullptr && s->has_files[0] && s->has_files[1])
         return refuse(m, "both nodes have files in these directories: choose one with --node");
@@ -252,11 +254,13 @@ static int check_stopped_group(struct creation *m)
     struct survey s;
     int status = find_data_node(m, &node);
 
-    if (status != CLI_DONE || (status = survey_nodes(m, &s)) != CLI_DONE)
+    if (status == CLI_DONE)
+        status = survey_nodes(m, &s);
+    if (status != CLI_DONE)
         return status;
     if (node != nullptr && !name_equal(node, m->q.seed_node))
         return refuse(m, arena_printf(m->a, "the group has moved to %s meanwhile", node));
-    if (m->has_files && !s.has_files[find_side(m, m->q.seed_node)])
+    if (m->has_files && !s.has_files[find_side(m, m->q.seed_node) == 1])
         return refuse(m, "the directories are empty while the group is stopped: name those that "
                          "are on the node's own disk");
     if (s.obstacles != nullptr || s.writer != nullptr)
@@ -486,13 +490,18 @@ int run_mirror_create(struct cli *cli)
         status = make_plan(&m, m.definition.trial, &p);
     if (status != CLI_DONE || cli_has(cli, OPTION_DRY_RUN))
         return status != CLI_DONE ? status : print_definition(&m);
-    if (m.definition.changes_group && (status = prepare(&m)) != CLI_DONE)
+    if (m.definition.changes_group)
+        status = prepare(&m);
+    if (status != CLI_DONE)
         return status;
     m.export_index = 0;
     cli->more_advice = "Repeat the command to go on. The old files are unchanged";
-    if ((status = start_if_failed(&m, m.q.name)) != CLI_DONE ||
-        (status = start_if_failed(&m, m.q.group)) != CLI_DONE ||
-        (status = apply(&m, m.definition.online, true, &p)) != CLI_DONE)
+    status = start_if_failed(&m, m.q.name);
+    if (status == CLI_DONE)
+        status = start_if_failed(&m, m.q.group);
+    if (status == CLI_DONE)
+        status = apply(&m, m.definition.online, true, &p);
+    if (status != CLI_DONE)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return print_definition(&m);

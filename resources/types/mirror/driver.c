@@ -127,7 +127,9 @@ static enum driver_outcome mirror_online(struct driver *d)
     set_up_copy(d);
     enum driver_outcome outcome = refuse_start(prerequisites_find_lack(&copy));
 
-    if (outcome != DRIVER_DONE || (outcome = mirror_find(d)) != DRIVER_DONE)
+    if (outcome == DRIVER_DONE)
+        outcome = mirror_find(d);
+    if (outcome != DRIVER_DONE)
         return outcome;
     if (!holds_find(d->holds, HOLD_UNDO, nullptr) && !holds_add(d->holds, &undo))
         return driver_fail_to_hold(errno);

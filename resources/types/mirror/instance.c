@@ -1,26 +1,12 @@
 #include "resources/types/mirror/instance.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "resources/driver/program.h"
 
 /* Attaching reads the whole bitmap of a large disk, and that is the slowest of the commands. */
 constexpr uint32_t COMMAND_MS = 60000;
 constexpr size_t ARGUMENTS_MAX = 16;
-
-const char *mirror_text(struct mirror *m, const char *format, ...)
-{
-    char text[2 * DRIVER_TEXT_BYTES];
-    va_list arguments;
-
-    va_start(arguments);
-    vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
-    return arena_strdup(&m->arena, text);
-}
 
 const char *mirror_text_property(struct mirror *m, const char *name)
 {

@@ -40,8 +40,7 @@ struct mirror {
     int copy_percent; /* The progress of the seeding; -1 if none runs. */
 };
 
-__attribute__((format(printf, 2, 3))) const char *mirror_text(struct mirror *m, const char *format,
-                                                              ...);
+#define mirror_text(m, ...) arena_printf(&(m)->arena, __VA_ARGS__)
 /* Read a property, as of the last view; without one, as of the start. */
 const char *mirror_text_property(struct mirror *m, const char *name);
 const char **mirror_list_property(struct mirror *m, const char *name);

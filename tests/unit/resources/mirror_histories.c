@@ -1,5 +1,6 @@
 /* Searches histories of a mirror (mirror_world.h) for a broken promise.
  * HOLDFAST_TEST_SEEDS=1000000 makes the search deeper. */
+#include <assert.h>
 #include <criterion/criterion.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +24,7 @@ struct history {
 
 static unsigned draw(unsigned short seed[static 3], unsigned limit)
 {
+    assert(limit > 0);
     return (unsigned)(nrand48(seed) >> 8) % limit;
 }
 

@@ -1,6 +1,8 @@
 /* The events of the model of a mirror, and the promises that are checked after each. */
 #include "tests/unit/resources/mirror_world.h"
 
+#include <assert.h>
+
 #include "base/array.h"
 
 const char mirror_lost_write[] = "the promoted copy lacks an acknowledged write";
@@ -11,6 +13,7 @@ constexpr unsigned FAILOVER_TURNS = 5;
 
 static bool is_awake(const struct mirror_world *w, int n)
 {
+    assert(n == 0 || n == 1);
     return !w->nodes[n].is_off && !w->nodes[n].is_paused;
 }
 
