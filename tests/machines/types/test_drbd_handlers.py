@@ -283,6 +283,15 @@ def test_a_replica_whose_disk_has_failed_is_fenced(three):
     assert wait_for(lambda: outdated(n1), "a check notices it") == {"n2"}
 
 
+@pytest.mark.safety
+def test_a_primary_whose_disk_has_failed_is_fenced_by_its_peer():
+    with cluster(2) as (n1, n2):
+        install([n1, n2])
+        start([n1, n2])
+        set_peer(n2, "Connected", "Diskless", "Primary")
+        assert wait_for(lambda: outdated(n2), "a check notices it") == {"n1"}
+
+
 def test_resumed_writes_leave_the_connected_replica_promotable(three):
     n1 = three[0]
     set_peers(n1, "Primary", lost=["n3"])
