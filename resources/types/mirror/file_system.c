@@ -8,6 +8,7 @@
 #include "base/os/spawn.h"
 #include "resources/driver/program.h"
 #include "resources/schema/given_mirror.h"
+#include "resources/schema/quote.h"
 #include "resources/types/mirror/cluster.h"
 #include "resources/types/mirror/device.h"
 #include "resources/types/mirror/disk.h"
@@ -77,6 +78,7 @@ static void start_task(const char *script, const char *const *arguments, const c
                                                   .limit_ms = SPAWN_FOREVER});
 }
 
+/* The task's errors may name the service's files. */
 static const char *finish_task(struct mirror *m, const char *doing)
 {
     const char *failure = spawn_describe_failure(&task.child, &m->arena);
@@ -89,7 +91,8 @@ static const char *finish_task(struct mirror *m, const char *doing)
     program_read_log(task.log_from, output.tail);
     const char *said = program_last_line(&output, "", &m->arena);
 
-    return mirror_text(m, "%s has failed: %s", doing, said[0] != '\0' ? said : failure);
+    return mirror_text(m, "%s has failed: %s", doing,
+                       said[0] != '\0' ? quote_private(said, &m->arena) : failure);
 }
 
 const char *file_system_continue_seeding(struct mirror *m)

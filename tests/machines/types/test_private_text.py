@@ -208,6 +208,7 @@ ROWS = {
     "filesystem": filesystem,
     "disk": "runs only tools of the system, whose errors are about the devices",
     "postgresql": postgresql,
+    "mirror": "runs only tools of the system, and needs a kernel with DRBD",
     "promotion": "runs nothing: the copy that it promotes has the output",
 }
 MARKS = {"docker": ("docker", "long"), "podman": ("long",), "vm": ("long",),
