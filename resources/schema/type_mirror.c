@@ -9,9 +9,9 @@
 static const struct type_property properties[] = {
     TEXTS("Disks", "the two nodes and their disks, each NODE:/PATH", .required = true,
           .fault = given_check_mirror_disk, NO_FILE),
+    TEXT("SeedNode", "", "node of the first promotion; empty: the first of Disks", NO_FILE),
     TEXTS("Seed", "directories that the first promotion copies to data/NAME, each NAME=/PATH",
           .assignments = true, .fault = given_check_mirror_seed, NO_FILE),
-    TEXT("SeedNode", "", "node of the first promotion; empty: the first of Disks", NO_FILE),
     TEXT("Network", "", "subnet that carries the replication; empty: that of the cluster", NO_FILE),
     SWITCH("Encryption", 1, "replicate through WireGuard"),
     NUMBER_WITH_MACRO("Port", MIRROR_DEFAULT_PORT, 65535,

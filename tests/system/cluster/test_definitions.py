@@ -34,7 +34,7 @@ def new_site(tmp_path_factory):
     slow.chmod(0o755)
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("OCF_ROOT", str(root))
-        yield lambda: Cluster(2, lease_ms=ROOMY_LEASE_MS)
+        yield lambda nodes=2: Cluster(nodes, lease_ms=ROOMY_LEASE_MS)
 
 
 @pytest.fixture(scope="module")
@@ -66,7 +66,8 @@ def fill(site):
                                 "Environment": ["A=" + "a" * 99, "B=é"], "RestartDelay": 1500})]:
         site.change("resource.create", name=name, group=ODD, type=kind, properties=properties)
     for kind in site.client.ask("type.list"):
-        if not kind["member_of"] and not kind["family"]:
+        # Two nodes without a witness refuse a mirror.
+        if not kind["member_of"] and not kind["family"] and kind["alias"] != "mirror":
             site.change("resource.create", name=f"a {kind['alias']}", group=ODD, type=kind["name"])
     site.change("resource.dependencies", name="app", expression="([ip] or [unit]) and [disk]")
     site.change("resource.set", name="ip", possible=["n2"])
@@ -121,7 +122,7 @@ MEMBERS = {"ocf:": "ocf:test:Thing"}
 TEXTS = ["file:/x", "x", "/x", "127.9.9.9", "255.0.0.0", "127.0.0.1:9", "http://127.0.0.1:9/",
          "127.0.0.0/8", "qemu+unix:///system", "{}", "wait"]
 LISTS = [["a=file:/x"], ["a=1"], ["n1"], ["nofile=99"], ["1=x"], ["80:80"], ["/x:/x"],
-         ["192.0.2.0/24"], ["sslmode=require"]]
+         ["192.0.2.0/24"], ["sslmode=require"], ["n1:/x", "n2:/x"], ["a=/x"]]
 
 
 def set_each_property(site, noun, described=(), **name):
@@ -149,7 +150,7 @@ def test_an_export_has_each_property_of_each_type(new_site):
         return {a["name"]: {k: v for k, v in a["properties"].items() if k != "DefaultOwner"}
                 for a in answers}
 
-    with new_site() as one, new_site() as other:
+    with new_site(3) as one, new_site(3) as other:
         full, empty = Site(one), Site(other)
         full.change("group.create", name="all")
         for kind in full.client.ask("type.list"):

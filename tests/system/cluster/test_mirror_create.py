@@ -172,7 +172,7 @@ def test_an_interrupted_command_is_repeated(site):
     for first in (True, False):
         done = create()
         assert done.returncode != 0 and ("stopping the group" in done.stdout) == first
-        assert "holdfast why mail-mirror" in done.stderr
+        assert "mail-mirror" in done.stderr and "Repeat the command" in done.stderr
         groups = tomllib.loads(site.cli("export").stdout)["group"]
         assert groups["mail"] == wanted["mail"]
         assert site.cluster.json("n1", "resource", "show", "mail-app")["state"] != "Online"
