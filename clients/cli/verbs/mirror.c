@@ -23,7 +23,7 @@
 constexpr uint64_t PROGRESS_MS = 500;
 constexpr int BAR_WIDTH = 25;
 
-/* What the nodes have found. */
+/* The results of the checks on both nodes. */
 struct survey {
     const char *disks[2]; /* The stable names. */
     bool has_files[2];

@@ -10,7 +10,7 @@
 
 /* The cluster attribute mirror-RESOURCE. */
 struct mirror_record {
-    uint64_t id;    /* It stands in the metadata of both disks. 0: there is no record. */
+    uint64_t id;    /* The id in the metadata of both disks; 0: there is no record. */
     uint64_t epoch; /* The cluster's epoch in which the marks are valid. */
     uint64_t bytes; /* The size of the smaller disk when the file system was last fitted to it. */
     bool is_seeding;

@@ -63,7 +63,7 @@ static void gather_stop_facts(struct mirror *m)
                                 drbd_writers_are_dead(stop_began_ms, budget_ms);
 }
 
-/* What was found on a disk holds only for that path, size and mirror, and only for a while. */
+/* The result of an inspection holds only for the same path, size and mirror. */
 static uint64_t digest_inspected_disk(struct mirror *m)
 {
     const char *text =

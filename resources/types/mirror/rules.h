@@ -55,7 +55,7 @@ struct drbd_device {
     unsigned synced_percent;
 };
 
-/* What the kernel does when a primary loses its peer, as this driver process has set it. */
+/* The fencing policy for a lost peer, as this driver process has set it in the kernel. */
 enum loss_policy { POLICY_UNKNOWN, POLICY_FREEZE, POLICY_CONTINUE };
 
 /* What the configured disk contains. It is known only while that disk is not attached. */
