@@ -10,7 +10,7 @@
 
 struct netlink_request {
     struct nlmsghdr header;
-    uint8_t payload[240];
+    uint8_t payload[272];
 };
 
 /* Begin a netlink request whose family header, such as a struct ifaddrmsg, is `fixed`. */

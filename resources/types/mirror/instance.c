@@ -23,6 +23,11 @@ uint32_t mirror_number_property(const struct mirror *m, const char *name)
     return type_get_dword(m->d->type, m->properties, name);
 }
 
+const char *mirror_drbd_name(struct mirror *m)
+{
+    return mirror_text(m, "holdfast-%u", m->minor);
+}
+
 const char *mirror_run_file(struct mirror *m, const char *suffix)
 {
     char *directory = ensure_holds_directory();
@@ -41,7 +46,7 @@ const char *mirror_run(struct mirror *m, const char *doing, const char *script,
                                            script,
                                            "mirror",
                                            mirror_text(m, "%u", m->minor),
-                                           mirror_text(m, "holdfast-%u", m->minor)};
+                                           mirror_drbd_name(m)};
     size_t count = 0;
     struct program_result result;
 

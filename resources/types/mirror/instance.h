@@ -46,11 +46,13 @@ const char *mirror_text_property(struct mirror *m, const char *name);
 const char **mirror_list_property(struct mirror *m, const char *name);
 uint32_t mirror_number_property(const struct mirror *m, const char *name);
 
+/* Get the name of the DRBD resource, which is also that of its WireGuard interface. */
+const char *mirror_drbd_name(struct mirror *m);
 /* Get the path of a file of this device that a reboot removes, such as "link". */
 const char *mirror_run_file(struct mirror *m, const char *suffix);
 
-/* Run shell commands, which end at the first error. $1 is the minor, $2 DRBD's name of the
- * resource, and `arguments`, which end with null, follow. `doing` names the step: "attaching the
+/* Run shell commands, which end at the first error. $1 is the minor, $2 is
+ * mirror_drbd_name(), and `arguments`, which end with null, follow. `doing` names the step: "attaching the
  * disk". */
 const char *mirror_run(struct mirror *m, const char *doing, const char *script,
                        const char *const *arguments);

@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "resources/types/mirror/connect_request.h"
 
 /* Each minor has two addresses from 169.254.32.0 on. That range is clear of those that clouds use.
  */
@@ -39,9 +40,14 @@ static const char *node_address(const struct mirror *m, bool of_peer)
     return value_text(of_peer ? m->peer_copy : m->own_copy, "address");
 }
 
+static const char *drbd_ip(struct mirror *m, bool of_peer)
+{
+    return is_encrypted(m) ? tunnel_address(m, of_peer) : node_address(m, of_peer);
+}
+
 static const char *drbd_address(struct mirror *m, bool of_peer)
 {
-    const char *ip = is_encrypted(m) ? tunnel_address(m, of_peer) : node_address(m, of_peer);
+    const char *ip = drbd_ip(m, of_peer);
 
     return mirror_text(m, "%s:%s", strchr(ip, ':') != nullptr ? "ipv6" : "ipv4", join_port(m, ip));
 }
@@ -98,8 +104,6 @@ static const char *open_tunnel(struct mirror *m)
                   tunnel_address(m, true)));
 }
 
-/* The timers find a dead link in 4 s, and a secondary whose disk hangs in 10 s. Safety depends on
- * neither. */
 const char *link_connect(struct mirror *m, bool yields_to_peer)
 {
     const char *path = mirror_run_file(m, "link"), *link = describe_link(m);
@@ -109,13 +113,14 @@ const char *link_connect(struct mirror *m, bool yields_to_peer)
         return error;
     if (!file_replace(path, link, strlen(link), (struct file_options){.suffix = ".new"}))
         return mirror_text(m, "cannot write %s: %s", path, strerror(errno));
-    return mirror_run(m, "connecting to the peer",
-                      "drbdsetup connect $2 $3 $4 --protocol=C --cram-hmac-alg=sha256 "
-                      "--shared-secret=\"$5\" --discard-my-data=$6 --max-buffers=8000 "
-                      "--connect-int=5 --socket-check-timeout=5 "
-                      "--ping-int=2 --ping-timeout=20 --timeout=50 --ko-count=2",
-                      ARGUMENTS(drbd_address(m, false), drbd_address(m, true), m->secret,
-                                yields_to_peer ? "yes" : "no"));
+    const struct connect_request request = {.resource = mirror_drbd_name(m),
+                                            .own_ip = drbd_ip(m, false),
+                                            .peer_ip = drbd_ip(m, true),
+                                            .port = (uint16_t)mirror_number_property(m, "Port"),
+                                            .secret = m->secret,
+                                            .discards_own_data = yields_to_peer};
+
+    return connect_request_send(&request, &m->arena);
 }
 
 const char *link_disconnect(struct mirror *m)
