@@ -176,6 +176,7 @@ def test_a_restarted_copy_has_a_score_only_if_it_can_lack_no_write():
         let_lease_expire(n2, FREEZE)
         assert score_once_online(n2) == "5", "the stop has detached a healthy disk"
 
+        n1.wait("group", "nfs", "Online", 120)  # Until then its failover refuses an offline.
         set_disk(n2, "Diskless")
         n1.sh("""holdfast group offline nfs --wait; holdfast group offline disks --wait
                  holdfast group online disks --wait""")
