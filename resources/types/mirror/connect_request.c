@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "resources/os/netlink.h"
 
 /* These numbers are DRBD's interface, of version 1. Linux does not export its header. */

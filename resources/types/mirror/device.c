@@ -58,6 +58,7 @@ struct drbd_device device_parse_state(const char *text, unsigned minor)
         return (struct drbd_device){.exists = true};
     const char *progress = strstr(line, "sync'ed:"), *next = strstr(line + head_len, ": cs:");
     bool has_progress = progress != nullptr && (next == nullptr || progress < next);
+    const char *unsent = strstr(line, " oos:");
 
     return (struct drbd_device){
         .exists = true,
@@ -67,6 +68,7 @@ struct drbd_device device_parse_state(const char *text, unsigned minor)
         .is_primary = strcmp(role, "Primary") == 0,
         .peer_is_primary = strcmp(peer_role, "Primary") == 0,
         .is_frozen = writes == 's',
+        .has_unsent_blocks = unsent == nullptr || !text_starts_with(unsent, " oos:0\n"),
         .synced_percent =
             has_progress ? (unsigned)strtoul(progress + strlen("sync'ed:"), nullptr, 10) : 0};
 }
@@ -226,6 +228,11 @@ const char *device_skip_first_sync(struct mirror *m)
 {
     return mirror_run(m, "pairing the blank disks", "drbdsetup new-current-uuid $1 --clear-bitmap",
                       ARGUMENTS());
+}
+
+const char *device_resync_peer(struct mirror *m)
+{
+    return mirror_run(m, "beginning a full resync", "drbdsetup invalidate-remote $1", ARGUMENTS());
 }
 
 const char *device_resume_writes(struct mirror *m)

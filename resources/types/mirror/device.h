@@ -23,6 +23,7 @@ const char *device_promote(struct mirror *m);
 const char *device_demote(struct mirror *m);
 const char *device_force_up_to_date(struct mirror *m);
 const char *device_skip_first_sync(struct mirror *m);
+const char *device_resync_peer(struct mirror *m);
 const char *device_resume_writes(struct mirror *m);
 /* Kill the users of the file system, and end the frozen writes. */
 const char *device_discard_writes(struct mirror *m);

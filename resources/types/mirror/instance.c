@@ -41,12 +41,8 @@ const char *mirror_run_file(struct mirror *m, const char *suffix)
 const char *mirror_run(struct mirror *m, const char *doing, const char *script,
                        const char *const *arguments)
 {
-    const char *argv[ARGUMENTS_MAX + 1] = {"/bin/sh",
-                                           "-ec",
-                                           script,
-                                           "mirror",
-                                           mirror_text(m, "%u", m->minor),
-                                           mirror_drbd_name(m)};
+    const char *argv[ARGUMENTS_MAX + 1] = {
+        "/bin/sh", "-ec", script, "mirror", mirror_text(m, "%u", m->minor), mirror_drbd_name(m)};
     size_t count = 0;
     struct program_result result;
 

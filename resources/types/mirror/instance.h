@@ -52,8 +52,8 @@ const char *mirror_drbd_name(struct mirror *m);
 const char *mirror_run_file(struct mirror *m, const char *suffix);
 
 /* Run shell commands, which end at the first error. $1 is the minor, $2 is
- * mirror_drbd_name(), and `arguments`, which end with null, follow. `doing` names the step: "attaching the
- * disk". */
+ * mirror_drbd_name(), and `arguments`, which end with null, follow. `doing` names the step:
+ * "attaching the disk". */
 const char *mirror_run(struct mirror *m, const char *doing, const char *script,
                        const char *const *arguments);
 #define ARGUMENTS(...) ((const char *const[]){__VA_ARGS__ __VA_OPT__(, ) nullptr})

@@ -178,6 +178,8 @@ static const char *take_step(struct mirror *m, enum mirror_step step)
         return device_discard_writes(m);
     case MIRROR_VOID_MARKS:
         return cluster_void_marks(m);
+    case MIRROR_RESYNC_PEER:
+        return device_resync_peer(m);
     case MIRROR_UNMARK_PEER:
         f->has_own_mark = false;
         return cluster_write_peer_mark(m, MARK_NONE);
@@ -239,6 +241,7 @@ static const char *take_step(struct mirror *m, enum mirror_step step)
 static const char *const step_results[MIRROR_IDLE] = {
     [MIRROR_DISCARD_WRITES] = "discarded the frozen writes",
     [MIRROR_VOID_MARKS] = "voided the marks, since it is unknown which disk is newer",
+    [MIRROR_RESYNC_PEER] = "began a full resync, since DRBD has left blocks unsent",
     [MIRROR_UNMARK_PEER] = "removed the peer's mark, since it is up to date",
     [MIRROR_DEMOTE] = "demoted the device",
     [MIRROR_DISCONNECT] = "disconnected from the peer",

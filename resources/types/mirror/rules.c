@@ -83,7 +83,7 @@ static bool should_mark_peer(const struct mirror_facts *f)
 static bool should_unmark_peer(const struct mirror_facts *f)
 {
     return is_only_current_copy(f) && f->view.peer_mark != MARK_BY_HAND && mirror_is_in_sync(f) &&
-           f->policy == POLICY_FREEZE;
+           !f->device.has_unsent_blocks && f->policy == POLICY_FREEZE;
 }
 
 static bool writes_only_to_marked_peer(const struct mirror_facts *f)
@@ -224,6 +224,8 @@ static bool step_applies(const struct mirror_facts *f, enum mirror_step step)
     case MIRROR_VOID_MARKS:
         return writes_only_to_marked_peer(f) ||
                (is_about_to_accept_loss(f) && v->marks_are_current);
+    case MIRROR_RESYNC_PEER:
+        return is_only_current_copy(f) && mirror_is_in_sync(f) && d->has_unsent_blocks;
     case MIRROR_UNMARK_PEER:
         return should_unmark_peer(f);
     case MIRROR_DEMOTE:

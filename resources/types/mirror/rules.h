@@ -8,7 +8,9 @@
  * 1. A primary goes on without its peer only after it has itself committed a new mark for the peer.
  *    So does a promotion. A node without a lease cannot do that, and neither can a marked one.
  * 2. A mark is removed only while the copies are in sync and a loss of the peer would freeze the
- *    writes again. A removal that arrives late names an old value, and so does nothing.
+ *    writes again. A removal that arrives late names an old value, and so does nothing. After two
+ *    broken resyncs, DRBD can call the copies up to date although its bitmap lists unsent blocks.
+ *    The mark then stays, and the whole disk is copied.
  * 3. DRBD does not freeze for a failed disk, so the other copy marks that one at once. To cover
  *    that moment, a disk that is attached again is only Consistent, and cannot be promoted until it
  *    has met its peer. Exceptions: the peer is marked, or the disk was up to date when it was
@@ -52,6 +54,7 @@ struct drbd_device {
     enum drbd_disk disk, peer_disk;
     bool is_primary, peer_is_primary;
     bool is_frozen;
+    bool has_unsent_blocks; /* DRBD's bitmap is not empty. */
     unsigned synced_percent;
 };
 
@@ -97,6 +100,7 @@ struct mirror_facts {
 enum mirror_step {
     MIRROR_DISCARD_WRITES, /* See frozen_writes.h. Record a clean detach if that is true. */
     MIRROR_VOID_MARKS,
+    MIRROR_RESYNC_PEER,
     MIRROR_UNMARK_PEER,
     MIRROR_DEMOTE,
     MIRROR_DISCONNECT,

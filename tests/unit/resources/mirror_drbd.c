@@ -462,6 +462,24 @@ bool drbd_begin_resync(struct drbd_pair *p)
     return true;
 }
 
+/* drbd_adm_invalidate_peer() */
+bool drbd_invalidate_peer(struct drbd_pair *p, int n)
+{
+    if (!p->is_connection_alive || p->kernels[n].state.link != DRBD_CONNECTED ||
+        p->kernels[n].state.disk != DRBD_UP_TO_DATE || !has_disk(p->kernels[!n].state))
+        return false;
+    p->source = n;
+    p->kernels[0].state.link = p->kernels[1].state.link = DRBD_SYNCING;
+    p->kernels[n].state.synced_percent = 0;
+    return drbd_begin_resync(p);
+}
+
+/* The real bitmap lists at least these writes. */
+bool drbd_has_unsent_blocks(const struct drbd_pair *p, int n)
+{
+    return (p->disks[n].writes & ~p->disks[!n].writes & ~p->kernels[n].pending) != 0;
+}
+
 /* drbd_resync_finished() */
 bool drbd_finish_resync(struct drbd_pair *p, bool source_learns)
 {

@@ -53,6 +53,8 @@ bool drbd_promote(struct drbd_pair *p, int n, bool is_forced);
 bool drbd_demote(struct drbd_pair *p, int n);
 void drbd_resume(struct drbd_pair *p, int n);
 bool drbd_skip_first_sync(struct drbd_pair *p, int n);
+bool drbd_invalidate_peer(struct drbd_pair *p, int n);
+bool drbd_has_unsent_blocks(const struct drbd_pair *p, int n);
 void drbd_vanish(struct drbd_pair *p, int n); /* `down`, or a power cut. */
 
 /* What the kernels do by themselves. Each returns false, and does nothing, if it is not due. */

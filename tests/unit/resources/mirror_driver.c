@@ -90,6 +90,7 @@ bool copy_gather_facts(struct mirror_world *w, int n)
     f->goal = node->goal;
     f->view = node->lacks_lease ? (struct mirror_view){} : read_view(&d->view, n);
     f->device = w->drbd.kernels[n].state;
+    f->device.has_unsent_blocks = drbd_has_unsent_blocks(&w->drbd, n);
     f->was_detached_clean = node->was_detached_clean;
     f->knows_link = f->view.peer_runs;
     f->writers_are_dead = f->goal == GOAL_STOPPED && !node->service_runs && !mirror_is_current(f);
@@ -284,6 +285,8 @@ static bool carry_out(struct mirror_world *w, int n)
         w->may_need_operator = true;
         return !(w->flaw == FLAW_MARKS_OUTLAST_PRIMARY_DISK && d->facts.device.is_primary) &&
                write_record(w, n, false);
+    case MIRROR_RESYNC_PEER:
+        return drbd_invalidate_peer(p, n);
     case MIRROR_UNMARK_PEER:
         d->facts.has_own_mark = false;
         return write_mark(w, n, !n, MARK_NONE);
@@ -343,6 +346,7 @@ static bool carry_out(struct mirror_world *w, int n)
 static const char *const step_names[MIRROR_IDLE + 1] = {
     [MIRROR_DISCARD_WRITES] = "discard the frozen writes",
     [MIRROR_VOID_MARKS] = "void the marks",
+    [MIRROR_RESYNC_PEER] = "begin a full resync",
     [MIRROR_UNMARK_PEER] = "unmark the peer",
     [MIRROR_DEMOTE] = "demote",
     [MIRROR_DISCONNECT] = "disconnect",

@@ -205,6 +205,15 @@ Test(mirror_histories, a_primary_without_a_disk_does_not_meet_a_stale_peer)
           "n1 writes", "n1 has its disk fail");
 }
 
+Test(mirror_histories, a_mark_stays_while_drbd_has_unsent_blocks)
+{
+    STORY(N2_RETURNS_BEHIND, "n2 gets further with its resync",
+          "n1 loses the connection at the very end of a resync",
+          "n1 notices that the connection is broken", "n2 notices that the connection is broken",
+          "n1 writes", "n1 shakes hands with its peer", "n1 loses the replication link",
+          "n1 notices that the connection is broken", "n2 notices that the connection is broken");
+}
+
 Test(mirror_histories, an_interrupted_forced_promotion_leaves_no_stale_disk_unmarked)
 {
     STORY("n2 stops gracefully", "n2 runs a round of its driver", "n1 runs a round of its driver",

@@ -37,6 +37,11 @@ Test(mirror_parsing, each_minor_gets_only_its_own_state)
                                        .disk = DRBD_UP_TO_DATE,
                                        .peer_disk = DRBD_UP_TO_DATE,
                                        .peer_is_primary = true});
+    cr_expect(device_parse_state(three_devices, 1).has_unsent_blocks);
+    cr_expect_not(device_parse_state(VERSION " 1: cs:Connected ro:Primary/Secondary "
+                                             "ds:UpToDate/UpToDate C r-----\n wo:f oos:0\n",
+                                     1)
+                      .has_unsent_blocks);
     expect_device(three_devices, 10, (struct drbd_device){.exists = true});
     expect_device(three_devices, 100,
                   (struct drbd_device){.exists = true,

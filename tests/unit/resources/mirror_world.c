@@ -482,10 +482,8 @@ static bool falls_into_gap(const struct mirror_world *before, const struct mirro
     const struct drbd_pair *old = &before->drbd;
     const struct drbd_kernel *k = &old->kernels[n];
     bool loses_disk = k->state.disk != DRBD_DISKLESS && w->drbd.disks[n].is_broken;
-    bool loses_connection = old->is_connection_alive && !w->drbd.is_connection_alive;
     bool meets_without_disk =
         k->state.disk == DRBD_DISKLESS && !old->is_connection_alive && w->drbd.is_connection_alive;
-    bool exchanges_bitmaps = k->state.link == DRBD_SYNCING && k->state.peer_disk >= DRBD_OUTDATED;
     bool peer_is_stale = !has_all_writes(w, !n);
     bool peer_looks_current = old->disks[n].uuids.current == old->disks[!n].uuids.current;
 
@@ -495,7 +493,7 @@ static bool falls_into_gap(const struct mirror_world *before, const struct mirro
            (loses_disk && is_marking_peer(&w->nodes[n]) && mark_of(w, !n) == MARK_NONE) ||
            (peer_is_stale && peer_looks_current &&
             ((meets_without_disk && !has_had_round_without_disk(&w->nodes[n].driver)) ||
-             (exchanges_bitmaps && (loses_disk || loses_connection))));
+             (loses_disk && k->state.peer_disk >= DRBD_OUTDATED)));
 }
 
 static void account_for_event(struct mirror_world *w)

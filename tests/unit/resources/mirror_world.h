@@ -2,8 +2,8 @@
  * the drivers. Those take the steps that the real mirror_next_step() chooses, with the effects of
  * resources/types/mirror/round.c. Pure.
  *
- * The model leaves out these *gaps*, in which a mirror can lose writes. Each takes two faults. In
- * the first four, one is a disk's, and both come within one round of a driver.
+ * The model leaves out these *gaps*, in which a mirror can lose writes. Each takes two faults, of
+ * which one is a disk's. In the first four, both come within one round of a driver.
  *
  * 1. The only disk with some write fails before the other copy is marked. DRBD may then take the
  *    other disk for up to date.
@@ -14,8 +14,8 @@
  * 5. A resync is cut off when only the target has finished. The source writes on, and DRBD begins
  *    no new generation for that. Then the source's disk fails, and it meets the peer before its
  *    driver has disconnected it.
- * 6. After such a resync, the source's disk or the connection fails during the next exchange of
- *    bitmaps. DRBD has then forgotten that the peer is behind.
+ * 6. After such a resync, the source's disk fails between the next handshake and the next resync.
+ *    DRBD has then forgotten that the peer is behind.
  *
  * It has no change of Disks, no mark that an operator sets, and no keys. */
 #ifndef HOLDFAST_TESTS_UNIT_RESOURCES_MIRROR_WORLD_H
