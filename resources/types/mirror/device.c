@@ -133,14 +133,15 @@ const char *device_forget_clean_detach(struct mirror *m)
 
 /* The kernel runs drbdadm before each resync, and gives that up unless drbdadm knows the device.
  * drbdadm remembers the file with which it has made one. That file has no handlers, and no
- * settings: each command gives its own, so that /etc/drbd.conf cannot change them. */
+ * settings: each command gives its own, so that /etc/drbd.conf cannot change them. Nor does it name
+ * the host, whose name may change. */
 const char *device_create(struct mirror *m)
 {
     return mirror_run(m, "creating the DRBD device",
                       "mkdir -p \"${3%/*}\"\n"
                       "cat >\"$3\" <<END\n"
                       "global { usage-count no; }\n"
-                      "resource $2 { on \"$(uname -n)\" {\n"
+                      "resource $2 { _this_host {\n"
                       "    device minor $1; disk /dev/null; meta-disk internal;\n"
                       "    address 127.0.0.1:7700;\n"
                       "} }\n"
