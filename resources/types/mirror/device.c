@@ -170,7 +170,8 @@ const char *device_attach(struct mirror *m, bool is_trusted)
         m, "attaching the disk",
         "drbdmeta $1 v08 \"$3\" internal apply-al\n"
         "drbdsetup attach $1 \"$3\" \"$3\" internal --fencing=$4 --on-io-error=detach "
-        "--c-fill-target=2048 --c-min-rate=20480 --c-max-rate=4194304",
+        "--c-fill-target=2048 --c-min-rate=20480 --c-max-rate=4194304\n"
+        "drbdsetup check-resize $1",
         ARGUMENTS(m->disk_path, is_trusted ? "dont-care" : "resource-and-stonith"));
 }
 

@@ -327,12 +327,14 @@ static enum mirror_step choose_step(struct mirror *m)
     return mirror_next_step(&m->facts, list_paused_steps());
 }
 
+/* drbdmeta finds the metadata of a disk that has grown by the size that was last noted. So a size
+ * is noted only when the metadata has just moved to the disk's end. */
 static void note_changed_size(struct mirror *m)
 {
     static uint64_t noted_bytes;
     uint64_t bytes = m->facts.device.disk >= DRBD_INCONSISTENT ? m->record.bytes : 0;
 
-    if (bytes != 0 && bytes != noted_bytes)
+    if (bytes != 0 && noted_bytes != 0 && bytes != noted_bytes)
         device_note_size(m);
     noted_bytes = bytes;
 }
