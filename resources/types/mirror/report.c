@@ -28,6 +28,8 @@ static const char *name_state(const struct mirror *m)
     if (mirror_is_in_sync(f) ? f->view.mark != MARK_BY_HAND && f->view.peer_mark != MARK_BY_HAND
                              : f->device.link == DRBD_SYNCING)
         return "syncing";
+    if (f->view.mark != MARK_NONE && f->device.disk == DRBD_INCONSISTENT)
+        return "incomplete";
     if (f->view.mark != MARK_NONE)
         return "outdated";
     return mirror_is_current(f) ? "alone" : "waiting";
