@@ -8,7 +8,7 @@
  *   rejoin      own_id.h           old-TIME/    set aside by `node join --replace`
  *   epoch       see below          recover      what recovery.h is about to do
  *   keys/       key_store.h        doubted      divergence_retry.h
- *   secured     key_store.h
+ *   secured     key_store.h        mirrors/     resources/types/mirror/instance.h
  *
  * The identity is made at random when the directory is first used, and the cluster knows it. A node
  * that comes back under an old name with an emptied disk has forgotten its votes and what it

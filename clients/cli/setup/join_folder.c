@@ -282,9 +282,9 @@ void join_forbid_found(const struct join *j)
  * other nodes. */
 int join_set_aside(struct join *j)
 {
-    static const char *const parts[] = {"raft",    "member",    "identity",     "epoch", "recover",
-                                        "peers",   "resources", "monitor.sock", "marks", "keys",
-                                        "secured", "witness",   "self"};
+    static const char *const parts[] = {"raft",    "member",    "identity",     "epoch",  "recover",
+                                        "peers",   "resources", "monitor.sock", "marks",  "keys",
+                                        "secured", "witness",   "self",         "mirrors"};
     int status;
 
     if (j->disk == NULL && !j->begun && !exists(j, "raft") && !exists(j, "epoch") &&

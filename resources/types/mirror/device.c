@@ -100,7 +100,7 @@ const char *device_path(struct mirror *m)
 
 static const char *clean_detach_path(struct mirror *m)
 {
-    return mirror_text(m, "%s/mirror-%u.clean", m->d->dir, m->minor);
+    return mirror_lasting_file(m, mirror_text(m, "%u.clean", m->minor));
 }
 
 bool device_was_detached_clean(struct mirror *m)
@@ -124,7 +124,8 @@ static void record_clean_detach(struct mirror *m)
 
 const char *device_forget_clean_detach(struct mirror *m)
 {
-    if ((unlink(clean_detach_path(m)) == 0 || errno == ENOENT) && file_sync(m->d->dir))
+    if ((unlink(clean_detach_path(m)) == 0 || errno == ENOENT) &&
+        file_sync(mirror_lasting_file(m, ".")))
         return nullptr;
     return mirror_text(m, "cannot remove %s: %s", clean_detach_path(m), strerror(errno));
 }

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/format/shell_quote.h"
 #include "resources/driver/disk_fencing/device_use.h"
 #include "resources/os/reservations/block.h"
@@ -16,6 +17,7 @@
 constexpr size_t MIB = 1 << 20;
 constexpr uint64_t SECTOR_BYTES = 512;
 constexpr uint64_t DISK_BYTES_MIN = 16 * MIB;
+constexpr uint64_t RANDOM_BITS = UINT16_MAX;
 
 /* Get the disk's directory in sysfs; null if the path leads to no block device. */
 static const char *find_disk(struct mirror *m)
@@ -43,6 +45,19 @@ const char *disk_file_system_uuid(struct mirror *m)
 
     return mirror_text(m, "%08" PRIx64 "-%04" PRIx64 "-%04" PRIx64 "-8000-000000000000", id >> 32,
                        (id >> 16) & 0xffff, id & 0xffff);
+}
+
+static const char *last_disk_path(struct mirror *m)
+{
+    return mirror_lasting_file(m, mirror_text(m, "%016" PRIx64 ".disk", m->record.id));
+}
+
+/* `uuid` is 0 if the disk's metadata cannot be seen. */
+static bool was_used_last(struct mirror *m, uint64_t uuid)
+{
+    uint64_t last;
+
+    return file_read_number(last_disk_path(m), &last) && (uuid == 0 || uuid == last);
 }
 
 struct signature {
@@ -100,10 +115,11 @@ static const char *classify_content(struct mirror *m, int fd, enum disk_content 
     if (ends == nullptr || !read_signature(fd, m->bytes, &m->arena, &s))
         return mirror_text(m, "cannot be read: %s", strerror(errno));
     bool has_metadata = strcmp(s.type, "drbd") == 0;
+    uint64_t uuid = has_metadata ? strtoull(s.uuid, nullptr, 16) : 0;
 
-    if (m->record.id != 0 && (has_metadata ? strtoull(s.uuid, nullptr, 16) == m->record.id
+    if (m->record.id != 0 && (has_metadata ? (uuid ^ m->record.id) <= RANDOM_BITS
                                            : strcmp(s.uuid, disk_file_system_uuid(m)) == 0)) {
-        *ret = CONTENT_MIRROR;
+        *ret = was_used_last(m, uuid) ? CONTENT_MIRROR : CONTENT_OLD_COPY;
         return nullptr;
     }
     if (has_metadata && s.uuid[0] != '\0')
@@ -151,6 +167,19 @@ const char *disk_inspect(struct mirror *m, enum disk_content *ret)
                        m->disk_path, obstacle, shell_word(m->disk_path).text);
 }
 
+const char *disk_adopt(struct mirror *m)
+{
+    uint64_t uuid = m->record.id ^ (arc4random() & RANDOM_BITS);
+    const char *text = mirror_text(m, "%" PRIu64 "\n", uuid);
+
+    if (!file_replace(last_disk_path(m), text, strlen(text),
+                      (struct file_options){.suffix = ".new", .durability = FILE_SYNC_DIRECTORY}))
+        return mirror_text(m, "cannot write %s: %s", last_disk_path(m), strerror(errno));
+    return mirror_run(m, "labelling the disk",
+                      "drbdmeta --force $1 v08 \"$3\" internal write-dev-uuid $4",
+                      ARGUMENTS(m->disk_path, mirror_text(m, "%016" PRIx64, uuid)));
+}
+
 const char *disk_initialize(struct mirror *m)
 {
     enum disk_content content;
@@ -158,8 +187,8 @@ const char *disk_initialize(struct mirror *m)
 
     if (error != nullptr || content != m->facts.content)
         return error != nullptr ? error : "the disk has changed since it was inspected";
-    return mirror_run(m, "initializing the disk",
-                      "drbdmeta --force $1 v08 \"$3\" internal create-md\n"
-                      "drbdmeta --force $1 v08 \"$3\" internal write-dev-uuid $4",
-                      ARGUMENTS(m->disk_path, mirror_text(m, "%016" PRIx64, m->record.id)));
+    error =
+        mirror_run(m, "initializing the disk", "drbdmeta --force $1 v08 \"$3\" internal create-md",
+                   ARGUMENTS(m->disk_path));
+    return error != nullptr ? error : disk_adopt(m);
 }

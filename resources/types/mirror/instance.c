@@ -1,7 +1,9 @@
 #include "resources/types/mirror/instance.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 
+#include "base/file.h"
 #include "resources/driver/program.h"
 
 /* Attaching reads the whole bitmap of a large disk, and that is the slowest of the commands. */
@@ -26,6 +28,15 @@ uint32_t mirror_number_property(const struct mirror *m, const char *name)
 const char *mirror_drbd_name(struct mirror *m)
 {
     return mirror_text(m, "holdfast-%u", m->minor);
+}
+
+const char *mirror_lasting_file(struct mirror *m, const char *name)
+{
+    const char *directory = mirror_text(m, "%s/mirrors", m->d->dir);
+
+    if (mkdir(directory, 0700) == 0)
+        (void)file_sync(m->d->dir);
+    return mirror_text(m, "%s/%s", directory, name);
 }
 
 const char *mirror_run_file(struct mirror *m, const char *suffix)

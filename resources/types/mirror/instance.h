@@ -48,6 +48,8 @@ uint32_t mirror_number_property(const struct mirror *m, const char *name);
 
 /* Get the name of the DRBD resource, which is also that of its WireGuard interface. */
 const char *mirror_drbd_name(struct mirror *m);
+/* Get the path of a file that lasts until the node is replaced, and make its directory. */
+const char *mirror_lasting_file(struct mirror *m, const char *name);
 /* Get the path of a file of this device that a reboot removes, such as "link". */
 const char *mirror_run_file(struct mirror *m, const char *suffix);
 

@@ -21,7 +21,8 @@ static const char *name_state(const struct mirror *m)
         return "blank";
     if (f->view.mark == MARK_DIVERGED)
         return "diverged";
-    if (is_diskless && (f->has_lost_disk || f->content == CONTENT_UNUSABLE))
+    if (is_diskless &&
+        (f->has_lost_disk || f->content == CONTENT_UNUSABLE || f->content == CONTENT_OLD_COPY))
         return "disk-failed";
     if (mirror_is_in_sync(f) && mirror_is_current(f) && f->view.peer_mark == MARK_NONE)
         return "in-sync";
@@ -59,13 +60,20 @@ static const char *consent_command(struct mirror *m, const char *prefix)
 
 static const char *explain_missing_connection(struct mirror *m)
 {
+    const char *refill =
+        m->facts.view.mark == MARK_NONE
+            ? ""
+            : mirror_text(m,
+                          ". If that speaks of unrelated data, have this disk filled anew with %s",
+                          consent_command(m, DISCARD_PREFIX));
+
     if (value_text(m->own_copy, "address")[0] == '\0')
         return "this node has no address in the mirror's Network: correct that property";
     return mirror_text(m,
                        "the copies run, but do not connect: let %s port %u pass between %s and %s, "
-                       "and see `journalctl -k -g drbd`",
+                       "and see `journalctl -k -g drbd`%s",
                        mirror_number_property(m, "Encryption") != 0 ? "UDP" : "TCP",
-                       mirror_number_property(m, "Port"), m->d->node, m->peer);
+                       mirror_number_property(m, "Port"), m->d->node, m->peer, refill);
 }
 
 static const char *find_lasting_trouble(struct mirror *m)
@@ -79,6 +87,12 @@ static const char *find_lasting_trouble(struct mirror *m)
             "this disk may have writes that %s lost in a forced promotion. Rescue them "
             "with `mount -t ext4 -o ro %s /mnt`; then unmount it, and give them up with %s",
             m->peer, shell_path(m->disk_path).text, consent_command(m, DISCARD_PREFIX));
+    if (f->content == CONTENT_OLD_COPY && !v->peer_has_score && !f->has_other_disk)
+        return mirror_text(m,
+                           "%s may have old data, since the node or its disk was replaced. It is "
+                           "filled anew once %s has a current copy. If there is none, promote it "
+                           "with %s",
+                           m->disk_path, m->peer, consent_command(m, CONSENT_PREFIX));
     if (f->content == CONTENT_BLANK && v->has_record && !v->is_seeding && v->peer_is_blank)
         return mirror_text(
             m,

@@ -144,6 +144,8 @@ static const char *initialize_disk(struct mirror *m)
         error = disk_initialize(m);
     if (error == nullptr && m->facts.view.mark == MARK_DIVERGED)
         error = cluster_write_own_mark(m, MARK_BEHIND);
+    if (error == nullptr)
+        error = cluster_delete_consent(m, DISCARD_PREFIX);
     m->facts.content = CONTENT_UNKNOWN;
     steps[MIRROR_ATTACH].not_before_ms = 0;
     return error;
@@ -152,8 +154,10 @@ static const char *initialize_disk(struct mirror *m)
 static const char *attach_disk(struct mirror *m)
 {
     struct mirror_facts *f = &m->facts;
-    const char *error = device_attach(m, mirror_trusts_disk(f));
+    const char *error = f->content == CONTENT_OLD_COPY ? disk_adopt(m) : nullptr;
 
+    if (error == nullptr)
+        error = device_attach(m, mirror_trusts_disk(f));
     f->policy = POLICY_UNKNOWN;
     f->content = CONTENT_UNKNOWN;
     had_disk = true; /* If the disk is not attached now, it counts as lost. */

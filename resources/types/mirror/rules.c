@@ -44,8 +44,8 @@ bool mirror_yields_to_peer(const struct mirror_facts *f)
 /* A new disk replaces a working one only while the peer has all the data. */
 static bool can_change_disk(const struct mirror_facts *f)
 {
-    return f->has_other_disk && f->content == CONTENT_BLANK && f->view.peer_has_score &&
-           (mirror_is_in_sync(f) || is_marked(f));
+    return f->has_other_disk && (f->content == CONTENT_BLANK || f->content == CONTENT_OLD_COPY) &&
+           f->view.peer_has_score && (mirror_is_in_sync(f) || is_marked(f));
 }
 
 bool mirror_deserves_score(const struct mirror_facts *f)
@@ -123,10 +123,15 @@ static bool has_accepted_loss(const struct mirror_facts *f)
     return is_unmarked(f) && f->view.peer_mark == MARK_DIVERGED;
 }
 
+static bool is_told_to_refill(const struct mirror_facts *f)
+{
+    return f->view.discards && is_marked(f) && f->view.peer_has_score;
+}
+
 /* A diverged disk stays detached, so that an operator can mount it and rescue its files. */
 static bool keeps_disk_aside(const struct mirror_facts *f)
 {
-    return f->view.mark == MARK_DIVERGED && !is_forced(f);
+    return (f->view.mark == MARK_DIVERGED && !is_forced(f)) || is_told_to_refill(f);
 }
 
 /* ------------------------------------------------------------------ the disk */
@@ -155,15 +160,18 @@ static bool should_initialize_disk(const struct mirror_facts *f)
         return false;
     if (f->content == CONTENT_BLANK)
         return f->view.is_seeding || is_marked(f);
-    return f->content == CONTENT_MIRROR && f->view.mark == MARK_DIVERGED && f->view.discards &&
-           f->view.peer_has_score;
+    if (f->content == CONTENT_OLD_COPY && is_marked(f) && f->view.mark != MARK_DIVERGED)
+        return f->view.peer_has_score;
+    return f->content >= CONTENT_OLD_COPY && is_told_to_refill(f);
 }
 
 static bool should_attach(const struct mirror_facts *f)
 {
     bool awaits_mark = f->has_lost_disk && f->view.peer_has_score && f->view.mark == MARK_NONE;
+    bool takes_old_copy = is_forced(f) || !f->view.marks_are_current;
 
-    return needs_disk(f) && f->content == CONTENT_MIRROR && !keeps_disk_aside(f) && !awaits_mark;
+    return needs_disk(f) && f->content >= (takes_old_copy ? CONTENT_OLD_COPY : CONTENT_MIRROR) &&
+           !keeps_disk_aside(f) && !awaits_mark;
 }
 
 /* Only MIRROR_ATTACH can declare a disk up to date without a peer. */
@@ -265,7 +273,7 @@ static bool step_applies(const struct mirror_facts *f, enum mirror_step step)
     case MIRROR_FORCE_UP_TO_DATE:
         return is_forced(f) && is_idle(f) && d->disk == DRBD_OUTDATED && has_accepted_loss(f);
     case MIRROR_DROP_CONSENT:
-        return mirror_loss_consent_is_spent(f) || (v->discards && v->mark != MARK_DIVERGED);
+        return mirror_loss_consent_is_spent(f) || (v->discards && v->mark == MARK_NONE);
     case MIRROR_CONNECT:
         return should_connect(f);
     case MIRROR_SKIP_FIRST_SYNC:

@@ -23,6 +23,9 @@
  *    does a forced promotion until it has rewritten them. So does a primary that has lost its disk
  *    and writes to a marked peer: DRBD calls that disk up to date both after a resync and if the
  *    resync was about to begin.
+ * 6. DRBD cannot tell a disk from an image that was taken since its last resync. So a disk that the
+ *    node did not use last, as after either was replaced, is filled anew. It is attached as it is
+ *    only for a forced promotion, or while the marks are void.
  *
  * tests/unit/resources/mirror_world.h has a model of these rules. It lists the coincidences of
  * faults that they do not cover.
@@ -62,7 +65,13 @@ struct drbd_device {
 enum loss_policy { POLICY_UNKNOWN, POLICY_FREEZE, POLICY_CONTINUE };
 
 /* What the configured disk contains. It is known only while that disk is not attached. */
-enum disk_content { CONTENT_UNKNOWN, CONTENT_UNUSABLE, CONTENT_BLANK, CONTENT_MIRROR };
+enum disk_content {
+    CONTENT_UNKNOWN,
+    CONTENT_UNUSABLE,
+    CONTENT_BLANK,
+    CONTENT_OLD_COPY, /* It belongs to the mirror, but is not the one that this node used last. */
+    CONTENT_MIRROR,
+};
 
 enum mirror_goal { GOAL_STANDBY, GOAL_PRIMARY, GOAL_STOPPED };
 
@@ -76,7 +85,7 @@ struct mirror_view {
     bool has_secret;
     enum drbd_mark mark, peer_mark;
     bool accepts_loss; /* An operator wants this copy promoted, whatever it lacks. */
-    bool discards;     /* An operator gives up the diverged writes of this copy. */
+    bool discards;     /* An operator gives up the data of this copy. */
     bool peer_runs;    /* The peer's node is up, and its copy has reported. */
     bool peer_may_be_primary, peer_has_score, peer_is_blank, peer_lacks_disk;
 };
@@ -116,7 +125,7 @@ enum mirror_step {
     MIRROR_CREATE_SECRET,
     MIRROR_INSPECT_DISK,
     MIRROR_CREATE_RECORD,
-    MIRROR_INITIALIZE_DISK, /* Afterwards, turn a MARK_DIVERGED of this copy into MARK_BEHIND. */
+    MIRROR_INITIALIZE_DISK, /* Then turn MARK_DIVERGED into MARK_BEHIND, and end `discards`. */
     MIRROR_DETACH,
     MIRROR_ATTACH,
     MIRROR_FORCE_UP_TO_DATE,

@@ -193,8 +193,9 @@ static void publish(struct mirror_world *w, int n)
     const struct mirror_facts *f = &w->nodes[n].driver.facts;
     bool is_diskless = f->device.disk == DRBD_DISKLESS;
     bool is_blank = is_diskless && f->content == CONTENT_BLANK;
-    bool has_failed = is_diskless && f->view.mark != MARK_DIVERGED &&
-                      (f->has_lost_disk || f->content == CONTENT_UNUSABLE);
+    bool has_failed =
+        is_diskless && f->view.mark != MARK_DIVERGED &&
+        (f->has_lost_disk || f->content == CONTENT_UNUSABLE || f->content == CONTENT_OLD_COPY);
     const struct mirror_report report = {.exists = true,
                                          .has_score = mirror_deserves_score(f),
                                          .is_primary =
@@ -240,23 +241,31 @@ static void record_clean_detach(struct mirror_world *w, int n)
         w->nodes[n].was_detached_clean = true;
 }
 
-static enum disk_content inspect_disk(const struct backing_disk *disk)
+static enum disk_content inspect_disk(const struct mirror_world *w, int n)
 {
-    if (disk->is_broken)
+    if (w->drbd.disks[n].is_broken)
         return CONTENT_UNUSABLE;
-    return disk->has_metadata ? CONTENT_MIRROR : CONTENT_BLANK;
+    if (!w->drbd.disks[n].has_metadata)
+        return CONTENT_BLANK;
+    return w->nodes[n].is_new && w->flaw != FLAW_TAKES_OLD_COPY ? CONTENT_OLD_COPY : CONTENT_MIRROR;
 }
 
 static bool initialize_disk(struct mirror_world *w, int n)
 {
     struct mirror_driver *d = &w->nodes[n].driver;
-    bool is_unchanged = inspect_disk(&w->drbd.disks[n]) == d->facts.content;
+    bool is_unchanged = inspect_disk(w, n) == d->facts.content;
 
     w->nodes[n].was_detached_clean = false;
     d->facts.content = CONTENT_UNKNOWN;
     d->paused_steps &= ~(1U << MIRROR_ATTACH);
-    return is_unchanged && drbd_create_metadata(&w->drbd, n) &&
-           (d->facts.view.mark != MARK_DIVERGED || write_mark(w, n, n, MARK_BEHIND));
+    if (!is_unchanged || !drbd_create_metadata(&w->drbd, n))
+        return false;
+    w->nodes[n].is_new = false;
+    if ((d->facts.view.mark == MARK_DIVERGED && !write_mark(w, n, n, MARK_BEHIND)) ||
+        !can_write(w, n))
+        return false;
+    w->cluster.members[n].discards = false;
+    return reload_view(w, n);
 }
 
 static bool attach_disk(struct mirror_world *w, int n)
@@ -267,6 +276,7 @@ static bool attach_disk(struct mirror_world *w, int n)
     d->facts.policy = POLICY_UNKNOWN;
     d->facts.content = CONTENT_UNKNOWN;
     d->had_disk = true;
+    w->nodes[n].is_new = w->nodes[n].is_new && w->drbd.disks[n].is_broken;
     return drbd_attach(&w->drbd, n, !is_trusted);
 }
 
@@ -314,7 +324,7 @@ static bool carry_out(struct mirror_world *w, int n)
     case MIRROR_CREATE_DEVICE:
         return p->kernels[n].state.exists = true;
     case MIRROR_INSPECT_DISK:
-        d->facts.content = inspect_disk(&p->disks[n]);
+        d->facts.content = inspect_disk(w, n);
         return d->facts.content != CONTENT_UNUSABLE;
     case MIRROR_CREATE_RECORD:
     case MIRROR_RENEW_RECORD:

@@ -258,6 +258,11 @@ Test(mirror_histories, lose_a_write_if_a_removal_names_no_value)
     expect_lost_write(FLAW_REMOVAL_NAMES_NO_VALUE);
 }
 
+Test(mirror_histories, lose_a_write_if_a_replaced_node_takes_its_disk_as_it_is)
+{
+    expect_lost_write(FLAW_TAKES_OLD_COPY);
+}
+
 Test(mirror_histories, lose_a_write_if_every_disk_is_trusted)
 {
     expect_lost_write(FLAW_TRUSTS_EVERY_DISK);

@@ -302,17 +302,32 @@ static bool repair_disk(struct mirror_world *w, int n)
     return turn(&w->drbd.disks[n].is_broken, false);
 }
 
+static bool can_spare_disk(const struct mirror_world *w, int n)
+{
+    return has_all_writes(w, !n) && w->drbd.disks[!n].attaches_as >= DRBD_OUTDATED &&
+           mark_of(w, !n) != MARK_DIVERGED && !w->cluster.members[n].accepts_loss;
+}
+
 static bool replace_disk(struct mirror_world *w, int n)
 {
-    const struct backing_disk *other = &w->drbd.disks[!n];
-
-    if (!w->drbd.disks[n].is_broken || !has_all_writes(w, !n) ||
-        other->attaches_as < DRBD_OUTDATED || mark_of(w, !n) == MARK_DIVERGED ||
-        w->cluster.members[n].accepts_loss)
+    if (!w->drbd.disks[n].is_broken || !can_spare_disk(w, n))
         return false;
     w->drbd.disks[n] = (struct backing_disk){};
     w->set_aside[n] = 0;
     return true;
+}
+
+/* The image has the same UUIDs as the disk, but none of its writes. The node is then replaced. */
+static bool restore_image(struct mirror_world *w, int n)
+{
+    if (!w->nodes[n].is_off || !can_spare_disk(w, n) || w->nodes[!n].is_new ||
+        !w->cluster.marks_are_current || w->cluster.is_seeding ||
+        w->cluster.members[!n].accepts_loss)
+        return false;
+    declare_down(w, n);
+    w->drbd.disks[n].writes = w->set_aside[n] = 0;
+    w->nodes[n].was_detached_clean = false;
+    return w->nodes[n].is_new = true;
 }
 
 /* --------------------------------------------------------------- the operator */
@@ -325,7 +340,7 @@ static bool back_up_cluster(struct mirror_world *w, int)
 
 static bool recover_by_force(struct mirror_world *w, int)
 {
-    if (w->cluster.is_seeding || !w->cluster.has_record)
+    if (w->cluster.is_seeding || !w->cluster.has_record || w->nodes[0].is_new || w->nodes[1].is_new)
         return false;
     cut_all_power(w, 0);
     for (int n = 0; n < 2; n++) {
@@ -343,10 +358,16 @@ static bool consent_to_loss(struct mirror_world *w, int n)
 
     if (!c->has_record || (c->is_seeding && n != 0) || can_be_promoted(w, 0) ||
         can_be_promoted(w, 1) || c->promoted != NOBODY || c->members[!n].accepts_loss ||
-        !is_member(w, n) || w->drbd.disks[n].attaches_as < DRBD_OUTDATED ||
+        !is_member(w, n) || w->drbd.disks[n].attaches_as < DRBD_OUTDATED || w->nodes[n].is_new ||
         !turn(&w->cluster.members[n].accepts_loss, true))
         return false;
     return w->may_need_operator = true;
+}
+
+static bool consent_to_refill(struct mirror_world *w, int n)
+{
+    return mark_of(w, n) == MARK_BEHIND && can_be_promoted(w, !n) &&
+           turn(&w->cluster.members[n].discards, true);
 }
 
 static bool consent_to_discard(struct mirror_world *w, int n)
@@ -387,6 +408,8 @@ const struct event_type mirror_events[] = {
     {EVENT_FAULT, 1, "lags behind the cluster", lag},
     {EVENT_FAULT, 2, "has its disk fail", fail_disk},
     {EVENT_FAULT, 2, "gets a blank disk", replace_disk},
+    {EVENT_FAULT, 2, "is restored from an old image", restore_image},
+    {EVENT_FAULT, 1, "gets the consent to be filled anew", consent_to_refill},
     {EVENT_FAULT, 2, "is told to demote", order_demotion},
     {EVENT_FAULT, 2, "stops gracefully", stop_gracefully},
     {EVENT_FAULT, 1, "saves the cluster's state", back_up_cluster},
@@ -600,7 +623,7 @@ static bool settle(struct mirror_world *w, bool repairs, unsigned turns,
 /* Nothing proves that the other disk is current, so it has to wait. */
 static bool has_unmarked_blank_disk(const struct mirror_world *w, int n)
 {
-    return !w->drbd.disks[n].has_metadata && mark_of(w, n) == MARK_NONE &&
+    return (!w->drbd.disks[n].has_metadata || w->nodes[n].is_new) && mark_of(w, n) == MARK_NONE &&
            (w->drbd.kernels[!n].state.disk != DRBD_UP_TO_DATE || mark_of(w, !n) != MARK_NONE);
 }
 

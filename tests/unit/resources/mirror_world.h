@@ -39,6 +39,7 @@ enum flaw {
     FLAW_CONNECTS_TO_FROZEN_PRIMARY,
     FLAW_MARKS_OUTLAST_RECOVERY,
     FLAW_MARKS_OUTLAST_PRIMARY_DISK,
+    FLAW_TAKES_OLD_COPY,
 };
 
 struct mark {
@@ -81,7 +82,8 @@ struct mirror_node {
     enum mirror_goal goal;
     struct mirror_driver driver;
     bool was_detached_clean;
-    bool lags; /* The node's replica has stayed at `replica`. */
+    bool is_new; /* The node was replaced, and has not used its disk since. */
+    bool lags;   /* The node's replica has stayed at `replica`. */
     struct mirror_cluster replica;
     unsigned late_countdown; /* The request for a mark that takes it to 0 gets no answer. */
     struct mark_request late_request; /* The driver has given it up, but it may still commit. */
