@@ -38,7 +38,8 @@ def test_a_rolling_restart_ends_at_the_first_copy_that_falls_back(db):
     for node in db.nodes:
         db.says(node, "a restart is needed")
     done = primary.machine.try_run("holdfast", "resource", "restart", "server", "--rolling")
-    assert "has failed after its restart" in done.stderr
+    # The standby exits either before or after it counts as online.
+    assert "has failed after its restart" in done.stderr or "has exited" in done.stderr
     assert (done.stdout + done.stderr).count("restarting") == 1
     db.set("Settings=")
     for node in standbys:
