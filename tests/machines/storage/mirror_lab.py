@@ -1,14 +1,17 @@
 """A service on a mirror in the lab of two guests, and the faults that it must survive."""
 
 import contextlib
+import re
 import time
 
-from pair_lab import SPARE, Writer, numbers_command, pair_lab
+from pair_lab import SPARE, PairLab, Writer, numbers_command, pair_lab
+from pair_witnesses import BucketLab, DiskLab, FenceLab
 from storage_guest import CLUSTER
 from storage_lab import until
 
 DIRECTORY = "/var/lib/shop"
 MIRROR = "shop-mirror"
+PAIRS = {"pair": PairLab, "bucket": BucketLab, "fence": FenceLab, "disk": DiskLab}
 
 
 def create(lab):
@@ -28,8 +31,8 @@ def create(lab):
 
 @contextlib.contextmanager
 def mirror_lab(logs, quorum):
-    """A "pair" has a share as its witness. Any other `quorum` has a third voter."""
-    with pair_lab(logs, third_voter=quorum != "pair") as lab:
+    """A `quorum` that is not in PAIRS has a third voter."""
+    with pair_lab(logs, quorum not in PAIRS, PAIRS.get(quorum, PairLab)) as lab:
         try:
             create(lab)
             yield lab
@@ -58,6 +61,16 @@ def wait_until_in_sync(lab):
         wait_for_state(lab, node, "in-sync")
     if "w" not in lab.members:
         lab.wait_until_together()
+
+
+def replace_node(lab, node, through):
+    """The machine joins in its own place, with an empty data directory."""
+    node.sh("kill $(cat /var/lib/holdfast/pid) || :")
+    invitation = until(lambda: lab.try_holdfast(f"node invite {node.name}", through.name).stdout,
+                       "the node is invited")
+    join = f"holdfast node join {re.search('hf1-[^ ]+', invitation)[0]} --replace --no-start"
+    until(lambda: node.try_sh(join).returncode == 0, f"{node.name} has joined")
+    node.start_holdfast()
 
 
 def cut_replication(lab, node, how):

@@ -101,11 +101,15 @@ class PairNode(Node):
 
 class PairLab(Lab):
     node_type = PairNode
+    stack: contextlib.ExitStack  # It ends with the lab.
     spare_megabytes = 32  # After a crash of the primary, DRBD copies all of so small a disk.
     timing = timing(max(LEASE_MS, 15000))
 
     def start_target(self):
         self.sh("mkdir share")
+
+    def add_witness(self):
+        self.holdfast(f"cluster witness --share {SHARE} --force")  # 9p is no NFS.
 
     def attributes(self, name, through=""):
         """The attribute's value on each node that has it."""
@@ -124,12 +128,13 @@ class PairLab(Lab):
 @contextlib.contextmanager
 def pair_lab(logs, third_voter=False, kind=PairLab):
     """A running cluster. A subclass of PairLab can give its nodes more files before they boot."""
-    with storage_lab(logs, third_voter=third_voter, kind=kind) as lab:
+    with storage_lab(logs, third_voter=third_voter, kind=kind) as lab, \
+            contextlib.ExitStack() as lab.stack:
         lab.start()
         try:
             lab.holdfast("cluster set QuarantineThreshold=0")
             if not third_voter:
-                lab.holdfast(f"cluster witness --share {SHARE} --force")  # 9p is no NFS.
+                lab.add_witness()
                 lab.wait_until_together()
             yield lab
         finally:

@@ -1,12 +1,15 @@
 """A service on a mirror, on the real DRBD: its faults, and the changes of its life."""
 
+import concurrent.futures
 import os
 import random
+import re
+import time
 
 import pytest
-from mirror_lab import (DIRECTORY, FAULTS, MIRROR, freeze_holdfast, kill_primary, mirror_lab,
-                        survive, wait_for_state, wait_until_in_sync)
-from pair_lab import SPARE, Writer
+from mirror_lab import (DIRECTORY, FAULTS, MIRROR, freeze_holdfast, kill_primary, kill_standby,
+                        mirror_lab, replace_node, survive, wait_for_state, wait_until_in_sync)
+from pair_lab import SPARE, PairNode, Writer
 from rounds import count, in_lab, progress
 from safety import Violation
 from storage_lab import until
@@ -46,6 +49,13 @@ def test_one_command_and_a_power_cut(scene):
 def test_no_acknowledged_write_is_lost(scene, fault):
     lab, writer, *_ = scene
     survive(lab, writer, fault)
+
+
+@with_quorum("bucket", "fence", "disk")
+def test_either_node_can_fail_with_each_witness(scene):
+    lab, writer, *_ = scene
+    survive(lab, writer, kill_primary)
+    survive(lab, writer, kill_standby)
 
 
 @with_quorum("pair")
@@ -104,6 +114,96 @@ def test_the_file_system_grows_with_both_disks(scene):
     until(lambda: size(primary) > before, "the file system has grown")
     survive(lab, writer, kill_primary)
     assert size(standby) > before
+
+
+@with_quorum("three")
+def test_a_service_is_suspended_while_the_quorum_is_lost(scene):
+    lab, writer, primary, standby = scene
+    lab.holdfast("resource set server LeaseLossAction=suspend")  # The lab mounts 9p.
+    find_server = "busybox pgrep -f '^python3.*numbers_server'"
+    server = primary.sh(find_server)
+    lab.sh("kill -STOP $(cat w/data/pid)")
+    standby.freeze()
+    until(lambda: time.monotonic() - writer.writes[-1].acknowledged > 5, "the service is frozen")
+    lab.sh("kill -CONT $(cat w/data/pid)")
+    writer.check(primary)
+    standby.thaw()
+    lab.wait_until_up()
+    wait_until_in_sync(lab)
+    assert primary.sh(find_server) == server
+
+
+@with_quorum("three")
+def test_a_roll_reboots_both_nodes(scene):
+    lab, writer, *_ = scene
+    with concurrent.futures.ThreadPoolExecutor(1) as thread:
+        roll = thread.submit(lab.holdfast,
+                             "cluster roll --nodes n1,n2 --settle 1s -- touch reboot-{node}")
+        left = list(lab.nodes)
+        while left:
+            node = until(lambda: next((one for one in left if roll.done() or (
+                lab.directory / f"reboot-{one.name}").exists()), None), "a node is drained")
+            assert not roll.done(), roll.result()
+            left.remove(node)
+            node.kill()
+            writer.check(lab.other(node))
+            node.boot()
+        roll.result()
+    wait_until_in_sync(lab)
+    writer.check()
+
+
+@with_quorum("life")
+def test_a_new_node_takes_the_place_of_a_lost_one(scene):
+    lab, writer, primary, lost = scene
+    lost.kill()
+    lab.holdfast(f"node evict {lost.name}")
+    lab.members = {primary.name: primary.number, "n3": 3, "w": lab.members["w"]}
+    new = PairNode(lab, 3)
+    lab.nodes = [primary, new]
+    new.boot()
+    lab.wait_until_up()
+    lab.holdfast(f"resource set {MIRROR} Disks={primary.name}:{SPARE} Disks=n3:{SPARE}")
+    lab.holdfast(f"resource owners {MIRROR} add n3")
+    wait_until_in_sync(lab)
+    with Writer(lab, DIRECTORY) as later_writer:
+        survive(lab, later_writer, kill_primary)
+        assert not writer.lost(later_writer.wait_for_writes())
+
+
+@with_quorum("life")
+def test_the_data_is_taken_off_the_mirror(scene):
+    lab, writer, primary, _ = scene
+    primary.sh(f"""holdfast resource offline shop-var-lib-shop --wait
+        mv {DIRECTORY} {DIRECTORY}.old
+        cp -a /srv/holdfast/shop/data/var-lib-shop {DIRECTORY}
+        holdfast group offline shop --wait""")
+    service = lab.holdfast("export shop").partition("[group.shop.resource.shop-")[0]
+    (lab.directory / "shop.toml").write_text(re.sub("needs = .*", 'needs = ""', service))
+    lab.holdfast("apply shop.toml --delete --wait --yes")
+    lab.holdfast(f"group delete {MIRROR} --with-resources")
+    lab.holdfast(f"group online shop --node {primary.name} --wait")
+    writer.check(primary)
+    for node in lab.nodes:
+        until(lambda: "cs:" not in node.sh("cat /proc/drbd"), f"{node.name} has no device")
+
+
+@with_quorum("recover")
+def test_the_copies_meet_after_a_forced_recovery(scene):
+    """The survivor's disk is behind, and the recovered cluster does not know that."""
+    lab, writer, primary, standby = scene
+    standby.kill()
+    writer.check(primary)
+    lab.sh("kill -KILL $(cat w/data/pid)")
+    primary.kill()
+    standby.boot()
+    until(lambda: lab.try_holdfast("cluster recover --yes", standby.name).returncode == 0,
+          "the cluster is recovered")
+    until(lambda: f"accept-loss-{MIRROR}" in lab.try_holdfast("why shop", standby.name).stdout,
+          "the group waits")
+    primary.boot()
+    replace_node(lab, primary, through=standby)
+    writer.check()
 
 
 @with_quorum("control")
