@@ -128,6 +128,7 @@ static void read_peer(struct mirror *m, struct mirror_view *v)
     v->peer_has_score = v->peer_mark == MARK_NONE && value_is_true(m->peer_copy, "runs") &&
                         get_attribute(m, m->peer_copy, SCORE_PREFIX)[0] != '\0';
     v->peer_is_blank = strcmp(state, "blank") == 0;
+    v->peer_has_old_copy = get_field(m, report, "old")[0] != '\0';
     v->peer_lacks_disk = v->peer_is_blank || strcmp(state, "disk-failed") == 0;
 }
 

@@ -1,6 +1,7 @@
 #include "resources/types/mirror/disk.h"
 
 #include <blkid.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -17,6 +18,7 @@
 constexpr size_t MIB = 1 << 20;
 constexpr uint64_t SECTOR_BYTES = 512;
 constexpr uint64_t DISK_BYTES_MIN = 16 * MIB;
+constexpr size_t EXT4_UUID_OFFSET = 1128;
 constexpr uint64_t RANDOM_BITS = UINT16_MAX;
 
 /* Get the disk's directory in sysfs; null if the path leads to no block device. */
@@ -47,9 +49,14 @@ const char *disk_file_system_uuid(struct mirror *m)
                        (id >> 16) & 0xffff, id & 0xffff);
 }
 
+/* The name depends on when the directory was made, so a file from a backup does not count. */
 static const char *last_disk_path(struct mirror *m)
 {
-    return mirror_lasting_file(m, mirror_text(m, "%016" PRIx64 ".disk", m->record.id));
+    struct statx directory = {};
+
+    statx(AT_FDCWD, mirror_lasting_file(m, "."), 0, STATX_BTIME, &directory);
+    return mirror_lasting_file(m, mirror_text(m, "%016" PRIx64 "-%lld.disk", m->record.id,
+                                              (long long)directory.stx_btime.tv_sec));
 }
 
 /* `uuid` is 0 if the disk's metadata cannot be seen. */
@@ -102,8 +109,9 @@ static const uint8_t *read_ends(struct mirror *m, int fd)
                : nullptr;
 }
 
-/* DRBD's metadata is at the end of the disk. A disk that has grown while it was detached shows the
- * file system instead. Metadata without an id is left over from an interrupted initialization. */
+/* DRBD's metadata is at the end of the disk. It cannot be seen if the disk has grown while it was
+ * detached, and has no id after an interrupted initialization. The file system's UUID then tells.
+ */
 static const char *classify_content(struct mirror *m, int fd, enum disk_content *ret)
 {
     struct signature s;
@@ -116,9 +124,13 @@ static const char *classify_content(struct mirror *m, int fd, enum disk_content 
         return mirror_text(m, "cannot be read: %s", strerror(errno));
     bool has_metadata = strcmp(s.type, "drbd") == 0;
     uint64_t uuid = has_metadata ? strtoull(s.uuid, nullptr, 16) : 0;
+    bool may_have_file_system = has_metadata || strcmp(s.type, "ext4") == 0;
+    uint64_t id_bytes = htobe64(m->record.id);
 
-    if (m->record.id != 0 && (has_metadata ? (uuid ^ m->record.id) <= RANDOM_BITS
-                                           : strcmp(s.uuid, disk_file_system_uuid(m)) == 0)) {
+    if (m->record.id != 0 &&
+        (uuid != 0 ? (uuid ^ m->record.id) <= RANDOM_BITS
+                   : may_have_file_system &&
+                         memcmp(ends + EXT4_UUID_OFFSET, &id_bytes, sizeof id_bytes) == 0)) {
         *ret = was_used_last(m, uuid) ? CONTENT_MIRROR : CONTENT_OLD_COPY;
         return nullptr;
     }

@@ -13,16 +13,14 @@ constexpr uint64_t PATIENCE_MS = 15000;
 static const char *name_state(const struct mirror *m)
 {
     const struct mirror_facts *f = &m->facts;
-    bool is_diskless = f->device.disk < DRBD_INCONSISTENT;
 
     if (m->copy_percent >= 0)
         return "copying";
-    if (is_diskless && f->content == CONTENT_BLANK)
+    if (f->device.disk < DRBD_INCONSISTENT && f->content == CONTENT_BLANK)
         return "blank";
     if (f->view.mark == MARK_DIVERGED)
         return "diverged";
-    if (is_diskless &&
-        (f->has_lost_disk || f->content == CONTENT_UNUSABLE || f->content == CONTENT_OLD_COPY))
+    if (mirror_disk_is_unusable(f))
         return "disk-failed";
     if (mirror_is_in_sync(f) && mirror_is_current(f) && f->view.peer_mark == MARK_NONE)
         return "in-sync";
@@ -45,9 +43,10 @@ const char *report_format(struct mirror *m)
         progress = mirror_text(m, " progress=%d", m->copy_percent);
     else if (d->link == DRBD_SYNCING)
         progress = mirror_text(m, " progress=%u", d->synced_percent);
-    return mirror_text(m, "role=%s state=%s%s bytes=%" PRIu64 " key=%s",
+    return mirror_text(m, "role=%s state=%s%s%s bytes=%" PRIu64 " key=%s",
                        d->is_primary || m->facts.goal == GOAL_PRIMARY ? "primary" : "standby",
-                       name_state(m), progress, m->bytes, m->key);
+                       name_state(m), progress, mirror_has_old_copy(&m->facts) ? " old=1" : "",
+                       m->bytes, m->key);
 }
 
 static const char *consent_command(struct mirror *m, const char *prefix)
@@ -87,7 +86,7 @@ static const char *find_lasting_trouble(struct mirror *m)
             "this disk may have writes that %s lost in a forced promotion. Rescue them "
             "with `mount -t ext4 -o ro %s /mnt`; then unmount it, and give them up with %s",
             m->peer, shell_path(m->disk_path).text, consent_command(m, DISCARD_PREFIX));
-    if (f->content == CONTENT_OLD_COPY && !v->peer_has_score && !f->has_other_disk)
+    if (mirror_has_old_copy(f) && !v->peer_has_score)
         return mirror_text(m,
                            "%s may have old data, since the node or its disk was replaced. It is "
                            "filled anew once %s has a current copy. If there is none, promote it "

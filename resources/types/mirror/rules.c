@@ -31,6 +31,19 @@ bool mirror_is_in_sync(const struct mirror_facts *f)
            f->device.peer_disk == DRBD_UP_TO_DATE;
 }
 
+bool mirror_has_old_copy(const struct mirror_facts *f)
+{
+    return f->device.disk < DRBD_INCONSISTENT && f->content == CONTENT_OLD_COPY;
+}
+
+bool mirror_disk_is_unusable(const struct mirror_facts *f)
+{
+    if (mirror_has_old_copy(f))
+        return !is_only_current_copy(f);
+    return f->device.disk < DRBD_INCONSISTENT &&
+           (f->has_lost_disk || f->content == CONTENT_UNUSABLE);
+}
+
 bool mirror_trusts_disk(const struct mirror_facts *f)
 {
     return f->was_detached_clean || is_only_current_copy(f);
@@ -231,7 +244,8 @@ static bool step_applies(const struct mirror_facts *f, enum mirror_step step)
         return d->is_frozen && d->link == DRBD_STANDALONE && f->writers_are_dead;
     case MIRROR_VOID_MARKS:
         return writes_only_to_marked_peer(f) ||
-               (is_about_to_accept_loss(f) && v->marks_are_current);
+               (v->marks_are_current &&
+                (is_about_to_accept_loss(f) || (mirror_has_old_copy(f) && v->peer_has_old_copy)));
     case MIRROR_RESYNC_PEER:
         return is_only_current_copy(f) && mirror_is_in_sync(f) && d->has_unsent_blocks;
     case MIRROR_UNMARK_PEER:

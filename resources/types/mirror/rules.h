@@ -25,7 +25,8 @@
  *    resync was about to begin.
  * 6. DRBD cannot tell a disk from an image that was taken since its last resync. So a disk that the
  *    node did not use last, as after either was replaced, is filled anew. It is attached as it is
- *    only for a forced promotion, or while the marks are void.
+ *    only for a forced promotion, or while the marks are void. Two such disks void them, since the
+ *    cluster's state may then come from a backup.
  *
  * tests/unit/resources/mirror_world.h has a model of these rules. It lists the coincidences of
  * faults that they do not cover.
@@ -87,7 +88,7 @@ struct mirror_view {
     bool accepts_loss; /* An operator wants this copy promoted, whatever it lacks. */
     bool discards;     /* An operator gives up the data of this copy. */
     bool peer_runs;    /* The peer's node is up, and its copy has reported. */
-    bool peer_may_be_primary, peer_has_score, peer_is_blank, peer_lacks_disk;
+    bool peer_may_be_primary, peer_has_score, peer_is_blank, peer_lacks_disk, peer_has_old_copy;
 };
 
 struct mirror_facts {
@@ -148,6 +149,9 @@ bool mirror_loss_consent_is_spent(const struct mirror_facts *f);
 
 /* Return whether this copy has every acknowledged write, and the cluster knows it. */
 bool mirror_is_current(const struct mirror_facts *f);
+bool mirror_has_old_copy(const struct mirror_facts *f);
+/* Return whether the disk has failed, or is of no use before the peer has filled it anew. */
+bool mirror_disk_is_unusable(const struct mirror_facts *f);
 bool mirror_is_in_sync(const struct mirror_facts *f);
 bool mirror_deserves_score(const struct mirror_facts *f);
 

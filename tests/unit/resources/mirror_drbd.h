@@ -18,6 +18,7 @@ struct drbd_uuids {
 struct backing_disk {
     write_set writes;
     bool is_broken, has_metadata;
+    bool is_old_image; /* DRBD does not know that. */
     struct drbd_uuids uuids;
     enum drbd_disk attaches_as;
     bool peer_is_outdated, was_primary;

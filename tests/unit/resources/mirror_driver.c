@@ -37,6 +37,7 @@ static struct mirror_view read_view(const struct mirror_cluster *c, int n)
                                 .peer_has_score =
                                     peer->report.has_score && peer->mark.kind == MARK_NONE,
                                 .peer_is_blank = peer->report.is_blank,
+                                .peer_has_old_copy = peer->report.has_old_copy,
                                 .peer_lacks_disk = peer->report.lacks_disk};
 }
 
@@ -193,14 +194,13 @@ static void publish(struct mirror_world *w, int n)
     const struct mirror_facts *f = &w->nodes[n].driver.facts;
     bool is_diskless = f->device.disk == DRBD_DISKLESS;
     bool is_blank = is_diskless && f->content == CONTENT_BLANK;
-    bool has_failed =
-        is_diskless && f->view.mark != MARK_DIVERGED &&
-        (f->has_lost_disk || f->content == CONTENT_UNUSABLE || f->content == CONTENT_OLD_COPY);
+    bool has_failed = f->view.mark != MARK_DIVERGED && mirror_disk_is_unusable(f);
     const struct mirror_report report = {.exists = true,
                                          .has_score = mirror_deserves_score(f),
                                          .is_primary =
                                              f->device.is_primary || f->goal == GOAL_PRIMARY,
                                          .is_blank = is_blank,
+                                         .has_old_copy = mirror_has_old_copy(f),
                                          .lacks_disk = is_blank || has_failed};
 
     if (can_write(w, n))

@@ -165,11 +165,11 @@ Test(mirror_histories, keep_every_write_and_heal)
 /* ------------------------------------------------------------ rare histories */
 
 /* Each line of `story` is "n1" or "n2", and the text of an event that can happen then. */
-static void expect_promises_kept(const char *const *story)
+static const char *play_story(enum flaw flaw, const char *const *story, struct history *ret)
 {
-    struct mirror_world w = begin(FLAW_NONE, false);
-    struct history h = {};
+    struct mirror_world w = begin(flaw, false);
 
+    *ret = (struct history){};
     for (; *story != nullptr; story++) {
         const struct event_type *e = mirror_events;
         int node = (*story)[1] - '1';
@@ -177,10 +177,16 @@ static void expect_promises_kept(const char *const *story)
         while (strcmp(e->text, *story + strlen("n1 ")) != 0)
             cr_assert(++e < mirror_events + mirror_event_count, "unknown event: %s", *story);
         cr_assert(mirror_world_try(&w, e, node), "this cannot happen: %s", *story);
-        h.events[h.count].type = e;
-        h.events[h.count++].node = node;
+        ret->events[ret->count].type = e;
+        ret->events[ret->count++].node = node;
     }
-    const char *promise = try_endings(&w);
+    return try_endings(&w);
+}
+
+static void expect_promises_kept(const char *const *story)
+{
+    struct history h;
+    const char *promise = play_story(FLAW_NONE, story, &h);
 
     if (promise != nullptr)
         fail_with_story(&h, promise);
@@ -253,9 +259,24 @@ Test(mirror_histories, lose_a_write_if_a_mark_is_removed_before_the_freeze_is_on
     expect_lost_write(FLAW_UNMARKS_WITHOUT_FREEZE);
 }
 
+/* This history is too rare for the search. */
 Test(mirror_histories, lose_a_write_if_a_removal_names_no_value)
 {
-    expect_lost_write(FLAW_REMOVAL_NAMES_NO_VALUE);
+    static const char *const story[] = {N2_RETURNS_BEHIND,
+                                        "n2 gets further with its resync",
+                                        "n2 gets further with its resync",
+                                        "n1 will get no answer to a later request",
+                                        "n1 runs a round of its driver",
+                                        "n1 loses the replication link",
+                                        "n1 notices that the connection is broken",
+                                        "n1 runs a round of its driver",
+                                        "n1 writes",
+                                        "n1 has its late request arrive",
+                                        nullptr};
+    struct history h;
+
+    expect_promises_kept(story);
+    cr_assert(play_story(FLAW_REMOVAL_NAMES_NO_VALUE, story, &h) == mirror_lost_write);
 }
 
 Test(mirror_histories, lose_a_write_if_a_replaced_node_takes_its_disk_as_it_is)

@@ -305,7 +305,8 @@ static bool repair_disk(struct mirror_world *w, int n)
 static bool can_spare_disk(const struct mirror_world *w, int n)
 {
     return has_all_writes(w, !n) && w->drbd.disks[!n].attaches_as >= DRBD_OUTDATED &&
-           mark_of(w, !n) != MARK_DIVERGED && !w->cluster.members[n].accepts_loss;
+           mark_of(w, !n) != MARK_DIVERGED && !w->cluster.members[n].accepts_loss &&
+           !w->cluster.members[!n].discards;
 }
 
 static bool replace_disk(struct mirror_world *w, int n)
@@ -327,7 +328,7 @@ static bool restore_image(struct mirror_world *w, int n)
     declare_down(w, n);
     w->drbd.disks[n].writes = w->set_aside[n] = 0;
     w->nodes[n].was_detached_clean = false;
-    return w->nodes[n].is_new = true;
+    return w->nodes[n].is_new = w->drbd.disks[n].is_old_image = true;
 }
 
 /* --------------------------------------------------------------- the operator */
@@ -338,17 +339,35 @@ static bool back_up_cluster(struct mirror_world *w, int)
     return true;
 }
 
-static bool recover_by_force(struct mirror_world *w, int)
+static bool restore_cluster(struct mirror_world *w)
 {
-    if (w->cluster.is_seeding || !w->cluster.has_record || w->nodes[0].is_new || w->nodes[1].is_new)
+    if (w->cluster.is_seeding || !w->cluster.has_record || w->drbd.disks[0].is_old_image ||
+        w->drbd.disks[1].is_old_image)
         return false;
     cut_all_power(w, 0);
     for (int n = 0; n < 2; n++) {
         declare_down(w, n);
         w->cluster.members[n] = (struct mirror_member){.mark = w->backup.members[n].mark};
     }
-    w->cluster.marks_are_current = w->flaw == FLAW_MARKS_OUTLAST_RECOVERY;
     return w->may_need_operator = true;
+}
+
+static bool recover_by_force(struct mirror_world *w, int)
+{
+    if (!restore_cluster(w))
+        return false;
+    w->cluster.marks_are_current = w->flaw == FLAW_MARKS_OUTLAST_RECOVERY;
+    return true;
+}
+
+/* The data directories come from after a clean stop, and the epoch stays. */
+static bool restore_full_backup(struct mirror_world *w, int)
+{
+    if (!restore_cluster(w))
+        return false;
+    for (int n = 0; n < 2; n++)
+        w->nodes[n].is_new = w->nodes[n].was_detached_clean = true;
+    return w->cluster.marks_are_current = true;
 }
 
 /* The operator follows the advice of a copy that waits for its peer. */
@@ -358,15 +377,15 @@ static bool consent_to_loss(struct mirror_world *w, int n)
 
     if (!c->has_record || (c->is_seeding && n != 0) || can_be_promoted(w, 0) ||
         can_be_promoted(w, 1) || c->promoted != NOBODY || c->members[!n].accepts_loss ||
-        !is_member(w, n) || w->drbd.disks[n].attaches_as < DRBD_OUTDATED || w->nodes[n].is_new ||
-        !turn(&w->cluster.members[n].accepts_loss, true))
+        !is_member(w, n) || w->drbd.disks[n].attaches_as < DRBD_OUTDATED ||
+        w->drbd.disks[n].is_old_image || !turn(&w->cluster.members[n].accepts_loss, true))
         return false;
     return w->may_need_operator = true;
 }
 
 static bool consent_to_refill(struct mirror_world *w, int n)
 {
-    return mark_of(w, n) == MARK_BEHIND && can_be_promoted(w, !n) &&
+    return mark_of(w, n) == MARK_BEHIND && can_be_promoted(w, !n) && can_spare_disk(w, n) &&
            turn(&w->cluster.members[n].discards, true);
 }
 
@@ -414,6 +433,7 @@ const struct event_type mirror_events[] = {
     {EVENT_FAULT, 2, "stops gracefully", stop_gracefully},
     {EVENT_FAULT, 1, "saves the cluster's state", back_up_cluster},
     {EVENT_FAULT, 1, "recovers the cluster by force, from the saved state", recover_by_force},
+    {EVENT_FAULT, 1, "and its peer get their data directories from a backup", restore_full_backup},
     {EVENT_FAULT, 3, "gets the consent to a loss", consent_to_loss},
 
     {EVENT_REPAIR, 2, "boots", boot},

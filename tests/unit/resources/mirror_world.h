@@ -17,7 +17,9 @@
  * 6. After such a resync, the source's disk fails between the next handshake and the next resync.
  *    DRBD has then forgotten that the peer is behind.
  *
- * It has no change of Disks, no mark that an operator sets, and no keys. */
+ * An old image of a disk never coincides with a recovery of the cluster, after which DRBD alone
+ * compares the disks. The model has no change of Disks, no mark that an operator sets, and no keys.
+ */
 #ifndef HOLDFAST_TESTS_UNIT_RESOURCES_MIRROR_WORLD_H
 #define HOLDFAST_TESTS_UNIT_RESOURCES_MIRROR_WORLD_H
 
@@ -53,7 +55,7 @@ struct mirror_cluster {
         struct mark mark;
         bool accepts_loss, discards;
         struct mirror_report {
-            bool exists, has_score, is_primary, is_blank, lacks_disk;
+            bool exists, has_score, is_primary, is_blank, lacks_disk, has_old_copy;
         } report;
     } members[2];
     bool has_record, is_seeding, marks_are_current;
