@@ -6,6 +6,9 @@
 
 /* A slice takes some tenths of a millisecond, at real-time priority. */
 enum { SLICE_THREADS = 8, TURN_MS = 2 };
+/* On a slow machine, the slices must leave the CPU to the services. So a slice that takes longer
+ * than a turn is followed by a pause of this many times its length. */
+constexpr uint64_t PAUSE_FACTOR = 9;
 
 static void on_wake(uv_timer_t *handle);
 
@@ -86,20 +89,29 @@ static void queue_for_turn(struct resource_clock *c)
     c->turns->next_free_ms = c->turn_ms + TURN_MS;
 }
 
+static void end_turn(struct resource_clock *c, uint64_t slice_ms)
+{
+    uint64_t pause_ms = MIN(PAUSE_FACTOR * slice_ms, LIMIT_CLOCK_STEP_MS);
+
+    c->turns->last_ms = uv_now(c->handle.loop) + (slice_ms > TURN_MS ? slice_ms + pause_ms : 0);
+    c->turns->next_free_ms = MAX(c->turns->next_free_ms, c->turns->last_ms + TURN_MS);
+}
+
 static void take_turn(struct resource_clock *c)
 {
     pid_t roots[CPU_WAIT_ROOTS_MAX];
 
     /* After a stall, the turns of many clocks are due in the same iteration of the loop. */
-    if (c->turns->last_ms == uv_now(c->handle.loop)) {
+    if (uv_now(c->handle.loop) <= c->turns->last_ms) {
         queue_for_turn(c);
         return;
     }
-    c->turns->last_ms = uv_now(c->handle.loop);
-    c->turns->next_free_ms = MAX(c->turns->next_free_ms, c->turns->last_ms + TURN_MS);
+    uint64_t began_ms = clock_boot_ms();
+
     if (!c->is_sampling)
         cpu_wait_begin_sample(&c->meter, roots, c->events->roots(roots, c->handle.data));
     c->is_sampling = !cpu_wait_continue_sample(&c->meter, SLICE_THREADS);
+    end_turn(c, clock_boot_ms() - began_ms);
     if (c->is_sampling) {
         queue_for_turn(c);
         return;

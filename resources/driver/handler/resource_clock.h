@@ -17,7 +17,8 @@
 
 /* The turns in which the clocks of one monitor sample, by the loop's time. Zero it. */
 struct sampling_turns {
-    uint64_t last_ms, next_free_ms;
+    uint64_t last_ms; /* When the last turn ends. */
+    uint64_t next_free_ms;
 };
 
 /* Only stretched() may start or stop a timer. */
