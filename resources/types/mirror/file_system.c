@@ -24,7 +24,8 @@ static struct {
 } task;
 
 /* The arguments are the device, the UUID, a mount point, and the items of Seed. The copy gets its
- * name only when it is whole. */
+ * name only when it is whole. If a parent of a directory keeps other users out, as that of a
+ * container's volume does, the parent of the copies does so, too. */
 static const char seeding[] =
     "device=$1 uuid=$2 top=$3; shift 3\n"
     "blkid -p $device >&2 || mkfs.ext4 -qF -U $uuid -E nodiscard $device >&2\n"
@@ -34,7 +35,10 @@ static const char seeding[] =
     "    for item; do total=$((total + $(du -sk \"${item#*=}/.\" | cut -f 1))); done\n"
     "    (cd /; while sleep 1; do\n"
     "        echo $(($(df -k --output=used $device | tail -n 1) * 100 / total)); done) &\n"
-    "    for item; do cp -aT \"${item#*=}/.\" \"partial/${item%%=*}\"; done\n"
+    "    for item; do\n"
+    "        setpriv --reuid 65534 --regid 65534 --clear-groups test -e \"${item#*=}\" ||\n"
+    "            chmod 700 partial\n"
+    "        cp -aT \"${item#*=}/.\" \"partial/${item%%=*}\"; done\n"
     "    sync -f .; mv -T partial " MIRROR_DATA_DIRECTORY "; sync -f .; kill $!\n"
     "fi\n"
     "cd /; umount \"$top\"";
