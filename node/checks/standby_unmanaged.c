@@ -9,6 +9,7 @@
 #include "base/log/log.h"
 #include "base/memory.h"
 #include "groupmgr/state/management.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/resources/sets.h"
 #include "node/checks/check_process.h"
 #include "node/checks/standby_state.h"
@@ -72,8 +73,10 @@ static void search_add_if_sought(struct unmanaged_search *k, const struct resour
     k->sought = xrealloc(k->sought, (k->count + 1) * sizeof *k->sought);
     k->sought[k->count++] = (struct sought){r->id, r->operation};
     sink_map(out, 5);
+    /* This flag makes mounts in other namespaces count. A mirror copies its first data in one. */
     sink_kv_bool(out, "is_stopped",
-                 r->state != RESOURCE_ONLINE && r->state != RESOURCE_OFFLINE_PENDING);
+                 r->state != RESOURCE_ONLINE && r->state != RESOURCE_OFFLINE_PENDING &&
+                     !resource_is_on_mirror(r));
     sink_kv_uint(out, "id", r->id);
     sink_kv_str(out, "type", r->type);
     sink_kv_str(out, "name", resource_definition(r)->name);
