@@ -366,6 +366,8 @@ const char *mirror_make_definition(struct arena *a, const struct mirror_request 
         (tree_find(&b.all, q->name).type != VALUE_NIL || tree_find(&set, "resource").len > 0))
         return arena_printf(a, "the mirror needs the name %s: rename that group or resource",
                             q->name);
+    if (mirror.type == VALUE_NIL && !q->binds && b.own.len > 0)
+        return "its resources would go on writing to the old directories: leave --no-bind out";
     if (mirror.type == VALUE_NIL) {
         if (number_is_used(&b.all, "Port", get_number(&properties, "Port")) ||
             number_is_used(&b.all, "Minor", get_number(&properties, "Minor")))

@@ -143,6 +143,23 @@ static int survey_nodes(struct creation *m, struct survey *ret)
                                                 : "a node has not checked its disk. Try again");
 }
 
+/* A StatePath on a node's own disk pins no group, but no other node could start the guest. It is
+ * among the resource's data places only if it is on shared storage. */
+static int check_state_path(const struct creation *m, const struct value *resource)
+{
+    const char *path = value_text(value_get(resource, "properties"), "StatePath");
+
+    VALUE_EACH (place, value_get(resource, "data_places"))
+        if (value_is_str(value_get(place, "path"), path))
+            return CLI_DONE;
+    if (path[0] == '\0' || mirror_request_covers(&m->q, path))
+        return CLI_DONE;
+    return refuse(m, arena_printf(m->a,
+                                  "%s could not start on the other node without its StatePath, %s. "
+                                  "Name that directory too",
+                                  value_text(resource, "name"), path));
+}
+
 /* Set *ret to the node that has the group's data: the one that pins it, or else its owner. That is
  * null for a group without resources. */
 static int find_data_node(struct creation *m, const char **ret)
@@ -163,6 +180,8 @@ static int find_data_node(struct creation *m, const char **ret)
         const char *name = value_text(item, "name");
 
         status = cli_read(m->cli, "resource.get", name, nullptr, &resource);
+        if (status == CLI_DONE)
+            status = check_state_path(m, resource);
         if (status != CLI_DONE)
             return status;
         VALUE_EACH (place, value_get(resource, "data_places")) {
@@ -235,9 +254,16 @@ static int check_storage(struct creation *m)
     m->q.disks[0].path = s.disks[0];
     m->q.disks[1].path = s.disks[1];
     const char *fault = mirror_make_definition(m->a, &m->q, &m->cluster, &m->definition);
+    const char *writer = m->group_runs ? nullptr : s.writer;
 
+    /* A dry run may precede the stop of a service that the cluster does not manage yet. */
+    if (writer != nullptr && cli_has(m->cli, OPTION_DRY_RUN))
+        append_clause(m->a, &s.warnings,
+                      arena_printf(m->a, "%s, and must be stopped before the copy", writer));
+    else if (s.obstacles == nullptr)
+        s.obstacles = writer;
     if (fault == nullptr && !m->exists)
-        fault = s.obstacles != nullptr || m->group_runs ? s.obstacles : s.writer;
+        fault = s.obstacles;
     if (fault != nullptr)
         return refuse(m, fault);
     if (s.warnings != nullptr && !m->exists && !cli_has(m->cli, OPTION_JSON))

@@ -308,25 +308,25 @@ static const char *export_directory(const struct writer *w)
     return arena_printf(w->a, "%s.exported", w->p->directory);
 }
 
-/* Before the service has stopped, its directories would be refused, so a dry run has none. */
+/* The dry run precedes the export of a container's own layer, and so leaves that out. */
 static void add_mirror_command(const struct writer *w, struct step *step, bool is_dry_run)
 {
     const struct group_proposal *p = w->p;
     const char *copies_word = "";
-    const char *options_word = proposal_binds_directories(p) ? "--yes" : "--no-bind --yes";
 
-    for (const struct data_move *m = p->moves; !is_dry_run && m < p->moves + p->move_count; m++) {
+    for (const struct data_move *m = p->moves; m < p->moves + p->move_count; m++) {
+        if (is_dry_run && m->target != nullptr)
+            continue;
         const char *from = m->target != nullptr
                                ? arena_printf(w->a, "%s/%s", export_directory(w), m->name)
                                : m->from;
 
         copies_word = arena_printf(w->a, "%s %s=%s", copies_word, m->name, quoted(w, from));
     }
-    if (is_dry_run)
-        options_word = "--dry-run >/dev/null";
-    COMMAND(w, step, "holdfast mirror create %s%s %s %s --node %s %s", shell_path(p->group).text,
+    COMMAND(w, step, "holdfast mirror create %s%s %s %s --node %s %s%s", shell_path(p->group).text,
             copies_word, shell_path(p->mirror_disks[0]).text, shell_path(p->mirror_disks[1]).text,
-            shell_word(p->node).text, options_word);
+            shell_word(p->node).text, proposal_binds_directories(p) ? "" : "--no-bind ",
+            is_dry_run ? "--dry-run >/dev/null" : "--yes");
 }
 
 static void check_mirror(const struct writer *w)

@@ -116,6 +116,7 @@ def test_a_refusal_changes_nothing(site):
     assert "needs the name shop-app" in site.refusal("shop", f"app={site.data}")
     assert "the data is on n2" in site.refusal("shop", site.data, disks=[f"n1:{one}", f"n3:{two}"])
     assert "data is on n2" in site.refusal("shop", site.data, "--node", "n1")
+    assert "leave --no-bind out" in site.refusal("shop", site.data, "--no-bind")
     assert "choose one with --node" in site.refusal("new", site.data)
     assert "on n2, the directory" in site.refusal("shop", site.top / "missing")
     with loop_device(site.top / "used", 32) as used:
@@ -133,6 +134,13 @@ def test_a_refusal_changes_nothing(site):
         assert "on n1, this kernel has no DRBD" in refusal
 
 
+def test_a_guest_needs_its_state_path_on_the_mirror(site):
+    site.cli("group", "create", "desk")
+    site.cli("resource", "create", "desk/desk", "--type", "vm:desk", f"StatePath={site.top}/bin")
+    assert "without its StatePath" in site.refusal("desk", site.data)
+    site.cli("group", "delete", "desk", "--with-resources", "--yes")
+
+
 @pytest.mark.parametrize("kind, key, needs", [("systemd", "ServiceName", "wiki-pages"),
                                               ("docker", "Image", "wiki-disk")])
 def test_the_steps_of_init_create_what_its_file_needs(site, kind, key, needs):
@@ -145,7 +153,8 @@ def test_the_steps_of_init_create_what_its_file_needs(site, kind, key, needs):
     proposal = site.cluster.json("n3", *init, "mirror:n1:{},n2:{}".format(*site.disks))
     check, create = (shlex.split(command)[1:-1] for step in proposal["steps"]
                      for command in step["commands"] if "mirror create" in command)
-    site.cli(*check)
+    with open(site.data / "orders", "a"):
+        assert "must be stopped before the copy" in site.cli(*check).stderr
     storage = site.cli(*create, "--dry-run").stdout
     (site.top / "wiki.toml").write_text(storage + proposal["definition"])
     assert site.cli("plan", site.top / "wiki.toml", check=False).returncode == 5
