@@ -174,6 +174,7 @@ enum option_id {
     OPTION_DIRECTORIES,
     OPTION_WITHOUT,
     OPTION_WATCH,
+    OPTION_APPLY,
     OPTION_NO_BIND,
     OPTION_GUEST_VERSION, /* `--version N`, which hides OPTION_VERSION in its command. */
     OPTION_CHECK_COMMAND, /* `--check COMMAND`, which hides OPTION_CHECK likewise. */

@@ -9,8 +9,8 @@ static const char init_notes[] =
     "SERVICE is a systemd unit, a container or a guest; systemd:, docker:, podman: or vm: before\n"
     "its name says which. The command finds its ports, a health check, its data and the units\n"
     "that belong to it; name any others as UNIT. It asks for --data and --address, changes\n"
-    "nothing, and prints the steps that hand the service over. --group may name an existing "
-    "group.\n"
+    "nothing without --apply, and prints the steps that hand the service over. --group may name\n"
+    "an existing group.\n"
     "  holdfast init redis-server >redis.toml\n"
     "To form a cluster, use `holdfast cluster create`. See docs/reference/init.md.\n";
 
@@ -582,7 +582,7 @@ const struct command commands[] = {
 
     {"init", NULL, "propose a definition file for a running service", WORD_SERVICE, REST_UNITS,
      OPTIONS(OPTION_DATA, OPTION_ADDRESS, OPTION_DIRECTORIES, OPTION_WITHOUT, OPTION_WATCH,
-             OPTION_GROUP, OPTION_NODE),
+             OPTION_GROUP, OPTION_NODE, OPTION_APPLY, OPTION_YES),
      NULL, init_notes, run_init},
     {"export", NULL, "print the configuration as a definition file", WORD_NONE, REST_GROUPS,
      OPTIONS(OPTION_STALE), NULL, export_notes, run_export},

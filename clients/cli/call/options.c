@@ -245,6 +245,8 @@ const struct option_spec option_specs[OPTION_COUNT] = {
                             "Take these as the unit's data directories, in place of those that "
                             "are found.",
                             WORD_FILE, false},
+    [OPTION_APPLY] = {"apply", NULL, "Save the definition, and run the steps of this node.",
+                      WORD_NONE, false},
     [OPTION_NO_BIND] = {"no-bind", NULL, "Copy the directories, but mount nothing over them.",
                         WORD_NONE, false},
     [OPTION_WITHOUT] = {"without", "UNIT1,UNIT2", "Leave these units out of the service.",
@@ -383,6 +385,7 @@ static const struct {
      "Do not ask for confirmation."},
     {OPTION_YES, "cluster start", "Do not ask for confirmation if a node is down."},
     {OPTION_WAIT, "group restart", "Wait until the group is back, as the command always does."},
+    {OPTION_YES, "init", "With --apply, do not ask for confirmation."},
     {OPTION_YES, "apply", "Apply the changes without asking for confirmation."},
     {OPTION_DELETE, "plan", "Include the deletions that `apply --delete` would make."},
     {OPTION_DELETE, "apply",

@@ -11,6 +11,7 @@
 #include "base/format/wrap.h"
 #include "clients/cli/call/call.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/verbs/init_apply.h"
 
 enum { LINE_BYTES = 4096, WATCH_MS = 3000, WATCH_MS_MAX = 3'600'000 };
 
@@ -111,7 +112,7 @@ static int ask_cluster(struct dialogue *d, uint64_t watch_ms)
     }
     cli_add_list_option(cli, &call, OPTION_WITHOUT);
     cli_add_list_option(cli, &call, OPTION_DIRECTORIES);
-    call_str(&call, "file", find_output_file(cli));
+    call_str(&call, "file", cli_has(cli, OPTION_APPLY) ? nullptr : find_output_file(cli));
     return cli_call(cli, &call, arena_printf(&cli->arena, "service %s", cli->operand), &cli->arena,
                     &d->proposal);
 }
@@ -231,8 +232,10 @@ static int watch_service(struct dialogue *d)
 int run_init(struct cli *cli)
 {
     struct dialogue d = {.cli = cli};
-    int status = watch_service(&d);
+    int status = cli_has(cli, OPTION_APPLY) ? init_apply_check_place(cli) : CLI_DONE;
 
+    if (status == CLI_DONE)
+        status = watch_service(&d);
     if (status == CLI_DONE)
         status = ask_cluster(&d, 0);
     while (status == CLI_DONE) {
@@ -249,6 +252,10 @@ int run_init(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return json_print_value(cli, d.proposal);
+    if (cli_has(cli, OPTION_APPLY)) {
+        print_steps(cli, value_get(d.proposal, "steps"));
+        return init_apply_steps(cli, d.proposal);
+    }
     bool shows_file = isatty(fileno(cli->io->out));
 
     /* The file ends with the steps, so a terminal needs them only once. */

@@ -416,6 +416,32 @@ def test_each_answer_passes_the_drill(hosts: list[Host], port: int, answer: str)
         assert n2.succeeds(f"cat /var/lib/{name}/order") == (answer == "/shared")
 
 
+def test_apply_runs_the_steps_of_its_node_until_one_fails(hosts: list[Host]) -> None:
+    n1, n2, n3 = hosts
+    run_unit(hosts, "ledger", 8056, web(), "StateDirectory=ledger")
+    n1.write("/var/lib/ledger/order", "42")
+    for node in n2, n3:
+        node.sh("systemctl disable --now ledger")
+    command = "cd /root; holdfast init ledger --data /shared --address none --watch 0 --apply"
+
+    def failure(more: str) -> str:
+        done = n1.machine.try_run("sh", "-c", f"{command} {more}")
+        assert done.returncode != 0 and n1.ask("group", "show", "ledger") is None
+        return " ".join(done.stderr.split())
+
+    assert "runs commands on this machine" in failure("--yes --node n2")
+    assert "repeat the command with --yes" in failure("")
+    n1.write("/root/ledger.toml", "# Edited.")
+    assert "ledger.toml exists" in failure("--yes")
+    n1.sh("systemctl is-active ledger; rm /root/ledger.toml; mkdir -p /shared/ledger/data.partial")
+    assert "step 3 exited with status 1" in failure("--yes")
+
+    n1.sh("rmdir /shared/ledger/data.partial; rm /root/ledger.toml; systemctl start ledger")
+    assert "holdfast group drill ledger" in n1.sh(f"{command} --yes")
+    n1.holdfast("group", "move", "ledger", "--to", "n2", "--wait")
+    assert n2.sh("cat /var/lib/ledger/order") == "42"
+
+
 def test_the_definition_for_an_export_passes_the_plan(hosts: list[Host]) -> None:
     n1, export = hosts[0], f"{hosts[2].address}:/export"
     run_unit([n1], "album", 8055, web(), "StateDirectory=album")
