@@ -9,7 +9,7 @@
 - `refresh`: A new owner flushes the target's cache, and sees volumes that have grown or moved.
 - `drbd`: NFS on DRBD, also imported: hand-over, a killed or cut-off primary, a stale replica. Takes
   30 minutes and two cores.
-- `mirror`: A service on a mirror: ten kinds of fault, a forced promotion, a new disk, and growth.
+- `mirror`: A service on a mirror: ten kinds of fault, each witness, and the changes of its life.
   A control without DRBD's freeze must lose writes. `ROUNDS=` sets the number of random faults.
 - `cost`: A reservation adds at most 100 ms to a failover; needs a quiet machine.
 """
