@@ -20,6 +20,15 @@ bench-failover:
 	@HOLDFAST_TEST_MODE=release tests/bench/bench-failover $(ONLY) $(CASE) $(PROFILE) \
 	    $(addprefix --rounds=,$(or $(ROUNDS),$(RUNS))) $(addprefix --jobs=,$(JOBS)) $(ARGS)
 
+# `make bench-mirror`: a mirror beside Pacemaker with DRBD, on emulated guests, checked.
+# ONLY=failover or latency, ROUNDS=10, ARGS= what else tests/bench/bench-mirror takes.
+.PHONY: bench-mirror
+bench-mirror:
+	@scripts/deps --check --storage
+	@+$(SUBMAKE) MODE=release build
+	@HOLDFAST_TEST_MODE=release tests/bench/bench-mirror $(ONLY) \
+	    $(addprefix --rounds=,$(ROUNDS)) $(ARGS)
+
 # `make bench-groupmgr`: what decisions cost with 8,000 groups on 64 nodes.
 .PHONY: bench-groupmgr
 bench-groupmgr:

@@ -14,7 +14,7 @@ from paths import TOP
 
 # Programs that test nothing themselves, and those whose figures are goals rather than promises.
 NO_TEST_PROGRAMS = {"tests/tools/flaky", "tests/tools/storage-lab", "tests/bench/bench",
-                    "tests/bench/bench-first-result"}
+                    "tests/bench/bench-first-result", "tests/bench/bench-mirror"}
 MARKS = ("long", "docker", "explore", "quiet")
 UNLESS_NAMED = set(re.findall(r"norecursedirs = (.*)", (TOP / "pytest.ini").read_text())[0].split())
 ALIASES = {"test-types": "types", "test-security": "security", "test-web": "web",
