@@ -31,7 +31,7 @@ static struct value describe_resource(struct arena *a, const struct plan *plan, 
     return map;
 }
 
-/* Add the resources that `name` will depend on, directly or not. */
+/* Add the resources that `name` will depend on, directly or not, and those that they promote. */
 static void add_providers(struct arena *a, const struct plan *plan, const char *name,
                           struct value *providers)
 {
@@ -43,7 +43,12 @@ static void add_providers(struct arena *a, const struct plan *plan, const char *
         const char *provider = arena_strndup(a, at, strcspn(at, "]"));
         if (tree_find_named(providers, provider) != NULL)
             continue;
-        tree_append(a, providers, describe_resource(a, plan, provider));
+        const struct value described = describe_resource(a, plan, provider);
+        const char *promoted = value_text(value_get(&described, "properties"), "Of");
+
+        tree_append(a, providers, described);
+        if (promoted[0] != '\0')
+            tree_append(a, providers, describe_resource(a, plan, promoted));
         add_providers(a, plan, provider, providers);
     }
 }

@@ -80,14 +80,13 @@ bool resource_relies_on_drbd_fencing(const struct resource *r)
 
 struct disk_order disk_settings_for_next_start(const struct resource *r)
 {
-    enum disk_fencing fencing = DISK_FENCING_AUTO;
+    enum disk_fencing fencing = resource_disk_fencing_mode(r);
 
     if (!resource_has_disk(r))
         return (struct disk_order){0};
     if (r->id != 0)
-        return (struct disk_order){resource_disk_fencing_mode(r), resource_must_reserve_disk(r),
+        return (struct disk_order){fencing, resource_must_reserve_disk(r),
                                    resource_reservation_tag(r)};
-    disk_fencing_parse(resource_text_property(r, "DiskFencing"), &fencing);
     return (struct disk_order){fencing, fencing == DISK_FENCING_RESERVATION, r->group->disk_tag};
 }
 

@@ -18,21 +18,24 @@ static void set_draft_properties(struct resource *r, const struct value *map, st
 
     r->properties = all;
     for (unsigned i = 0; i < capped_item_count(map); i++) {
-        const struct value *key = &map->pairs[i].key, *text = &map->pairs[i].value;
+        const struct value *key = &map->pairs[i].key, *v = &map->pairs[i].value;
+        bool is_number = v->type == VALUE_UINT;
         unsigned k = 0;
 
-        if (key->type != VALUE_STR || text->type != VALUE_STR || t == NULL)
+        if (key->type != VALUE_STR || (v->type != VALUE_STR && !is_number) || t == NULL)
             continue;
         const struct type_property *known = type_find_property(t, key->str);
-        if (known != NULL ? known->kind != TYPE_SZ : !type_is_member(r->type))
+        if (known != NULL ? known->kind != (is_number ? TYPE_DWORD : TYPE_SZ)
+                          : is_number || !type_is_member(r->type))
             continue;
         while (k < r->property_count && !name_equal(all[k].name, key->str))
             k++;
         r->property_count += k == r->property_count;
         all[k] = (struct property){.name = arena_strndup(a, key->str, key->len),
-                                   .type = PROPERTY_SZ,
-                                   .text = arena_strndup(a, text->str, text->len),
-                                   .text_len = text->len};
+                                   .type = is_number ? PROPERTY_DWORD : PROPERTY_SZ,
+                                   .dword = is_number ? (uint32_t)v->uint : 0,
+                                   .text = is_number ? NULL : arena_strndup(a, v->str, v->len),
+                                   .text_len = is_number ? 0 : v->len};
     }
 }
 

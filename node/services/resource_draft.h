@@ -6,7 +6,7 @@
 #include "groupmgr/groupmgr.h"
 
 /* Get the resource that `params` names. If it does not exist, build a draft from the keys `type`,
- * `group`, `properties` (strings only) and `providers` (each described in the same way). NULL:
+ * `group`, `properties` (no lists) and `providers` (each described in the same way). NULL:
  * `params` describe no resource.
  *
  * A draft has the id 0, and borrows from `c` and the arena. It and its group are whole records,

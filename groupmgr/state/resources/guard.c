@@ -40,9 +40,14 @@ bool resource_has_provider_that(const struct resource *r, bool (*matches)(const 
     return resource_has_provider_with(r, call_predicate, &matches);
 }
 
+const struct resource *provider_promoted_resource(const struct resource *r)
+{
+    return r->id == 0 && !resource_is_promotion(r) ? r : resource_promoted_by(r);
+}
+
 bool resource_promotes_drbd(const struct resource *r)
 {
-    const struct resource *original = r->id != 0 ? resource_promoted_by(r) : nullptr;
+    const struct resource *original = provider_promoted_resource(r);
 
     return original != nullptr && strcmp(original->type, "ocf:linbit:drbd") == 0;
 }
@@ -50,7 +55,7 @@ bool resource_promotes_drbd(const struct resource *r)
 /* A service that is left over on a lost node cannot harm storage that has a guard of its own. */
 static bool guards_its_storage(const struct resource *r)
 {
-    return resource_promotes_drbd(r) || resource_promotes_mirror(r) ||
+    return resource_promotes_drbd(r) || resource_is_mirror(provider_promoted_resource(r)) ||
            (resource_has_disk(r) && mount_needs_disk_fencing(resource_text_property(r, "Type"),
                                                              resource_text_property(r, "Options")));
 }

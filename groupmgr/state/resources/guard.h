@@ -38,6 +38,9 @@ bool resource_has_provider_that(const struct resource *r, bool (*matches)(const 
 bool resource_has_provider_with(const struct resource *r,
                                 bool (*matches)(const struct resource *, const void *data),
                                 const void *data);
+/* Get the resource that the provider `r` promotes; null: none. A draft of a new promotion is linked
+ * to nothing. The draft of its resource is listed as a provider instead, and stands for itself. */
+const struct resource *provider_promoted_resource(const struct resource *r);
 bool resource_promotes_drbd(const struct resource *r);
 
 #endif

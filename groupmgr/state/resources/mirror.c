@@ -5,6 +5,8 @@
 
 #include "base/mirror_defaults.h"
 #include "base/text.h"
+#include "groupmgr/state/indexes.h"
+#include "groupmgr/state/record.h"
 #include "groupmgr/state/resources/guard.h"
 #include "groupmgr/state/resources/promotion.h"
 
@@ -15,27 +17,23 @@ bool resource_is_mirror(const struct resource *r)
     return r != nullptr && name_equal(r->type, MIRROR_TYPE);
 }
 
-bool resource_promotes_mirror(const struct resource *r)
+bool mirror_needs_witness(const struct cluster *c, unsigned leaving)
 {
-    return r->id != 0 && resource_is_mirror(resource_promoted_by(r));
+    return c->node_count - leaving == 2 && cluster_resources_of_type(c, MIRROR_TYPE).count > 0;
 }
 
-uint32_t mirror_number(const struct resource *r, const char *name, uint32_t otherwise)
+static bool promotes_device(const struct resource *provider, const void *device)
 {
-    for (unsigned i = 0; i < r->property_count; i++)
-        if (name_equal(r->properties[i].name, name) && r->properties[i].type == PROPERTY_DWORD)
-            return r->properties[i].dword;
-    return otherwise;
-}
-
-static bool promotes_device(const struct resource *p, const void *device)
-{
+    const struct resource *r = provider_promoted_resource(provider);
     char path[sizeof DEVICE_PREFIX "4294967295"];
+    uint32_t minor = MIRROR_DEFAULT_MINOR;
 
-    if (!resource_promotes_mirror(p))
+    if (!resource_is_mirror(r))
         return false;
-    snprintf(path, sizeof path, DEVICE_PREFIX "%u",
-             mirror_number(resource_promoted_by(p), "Minor", MIRROR_DEFAULT_MINOR));
+    for (unsigned i = 0; i < r->property_count; i++)
+        if (name_equal(r->properties[i].name, "Minor") && r->properties[i].type == PROPERTY_DWORD)
+            minor = r->properties[i].dword;
+    snprintf(path, sizeof path, DEVICE_PREFIX "%u", minor);
     return strcmp(path, device) == 0;
 }
 

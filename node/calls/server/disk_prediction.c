@@ -6,8 +6,6 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "groupmgr/state/resources/guard.h"
-#include "groupmgr/state/resources/promotion.h"
 #include "net/msgpack.h"
 #include "node/calls/server/server.h"
 #include "node/checks/standby_check.h"
@@ -109,19 +107,6 @@ static bool ask_owners_for_disk_protection(void *data)
     return true;
 }
 
-static bool has_promotion_type(const struct resource *r)
-{
-    return name_equal(r->type, PROMOTION_TYPE);
-}
-
-/* A draft of a promotion is linked to nothing, so it does not show whether a mirror is the guard.
- */
-static bool may_be_planned_on_mirror(const struct resource *r)
-{
-    return r->id == 0 && text_starts_with(resource_text_property(r, "Device"), "/dev/drbd") &&
-           resource_has_provider_that(r, has_promotion_type);
-}
-
 static void deliver_predicted_disk_protection(void *data)
 {
     struct prediction *p = data;
@@ -133,7 +118,7 @@ static void deliver_predicted_disk_protection(void *data)
 
     check_results_sort(&p->answers);
     msgpack_sink_init(&m, &view);
-    if (r != NULL && !may_be_planned_on_mirror(r) && resource_needs_disk_protection(r))
+    if (r != NULL && resource_needs_disk_protection(r))
         view_disk_protection(c, &p->answers, r, NULL, &m.sink);
     p->done(r != NULL ? 0 : ERROR_RESOURCE_NOT_FOUND, view.len > 0 ? &view : NULL, p->data);
 }
@@ -175,7 +160,7 @@ static void query_disk_protection_after_barrier(uint32_t code, void *data)
         return;
     }
     const struct resource *r = resource_draft(c, p->request->params, &a);
-    if (r != NULL && !may_be_planned_on_mirror(r) && disk_protection_depends_on_node(r))
+    if (r != NULL && disk_protection_depends_on_node(r))
         prepare_disk_protection_queries(p, c, r);
     inquiry_start(&p->inquiry, &plan, config->peers, p);
 }
