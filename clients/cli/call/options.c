@@ -336,7 +336,8 @@ static const struct {
      "Start the group on the best node, which may not be its current owner."},
     {OPTION_BEST_NODE, "resource online", "First move the resource's group to the best node."},
     {OPTION_FORCE, "node evict,what-if evict",
-     "Evict the node even if it owns groups. Refused while the node is up and runs a group."},
+     "Evict the node even if it owns groups, or is the witness that a mirror needs. Refused while "
+     "the node is up and runs a group."},
     {OPTION_FORCE, "resource offline",
      "Terminate the resource and its dependents without a graceful stop."},
     {OPTION_FORCE, "cluster recover",

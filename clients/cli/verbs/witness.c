@@ -16,7 +16,7 @@
 
 #define ABOUT "witness"
 
-enum { POLL_MS = 200, FIRST_CHECKS_MS = 15000, REG_BINARY_TYPE = 3 };
+enum { POLL_MS = 200, FIRST_CHECKS_MS = 15000, REG_BINARY_TYPE = 3, NODE_EVICT_FORCE = 0x1 };
 
 struct setup {
     struct cli *cli;
@@ -204,6 +204,8 @@ static int evict_witness(struct setup *s)
                              "start that node, or evict it if it is permanently lost");
     call_init(&call, "node.evict", true);
     call_str(&call, "name", WITNESS_NAME);
+    /* A mirror lets the witness go only by force, which is safe if another one follows. */
+    call_uint(&call, "flags", cli_has(s->cli, OPTION_REMOVE) ? 0 : NODE_EVICT_FORCE);
     return cli_call(s->cli, &call, ABOUT, &s->cli->arena, &result);
 }
 

@@ -10,7 +10,8 @@
 #include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/resources/sets.h"
 
-/* A mirror's properties after a command. Either member may be null. */
+/* A mirror's properties after a command: `given` overrides those of `resource`. Either may be
+ * null. */
 struct settings_after {
     const struct resource *resource;
     const struct property_list *given;
@@ -85,8 +86,7 @@ uint32_t mirror_settings_check(const struct cluster *c, const struct resource *r
 
     if (r == nullptr && c->node_count == 2 && cluster_tiebreaker(c) == nullptr)
         return refuse(reply, ERROR_INVALID_STATE,
-                      "two nodes need a witness for a mirror, or the loss of either would freeze "
-                      "its writes: add one with `holdfast cluster witness`");
+                      MIRROR_NEEDS_WITNESS ": add one with `holdfast cluster witness`");
     for (const struct group *set = nullptr; (set = cluster_next_set(c, set)) != nullptr;)
         for (unsigned i = 0; code == 0 && i < set->resource_count; i++)
             if (set->resources[i] != r && resource_is_mirror(set->resources[i]))

@@ -4,8 +4,8 @@
 
 #include "groupmgr/state/record.h"
 
-/* Refuse a mirror that could not go on after a node's loss, or that would share its Minor or Port
- * with another one on a node. `r` is null for a new mirror. Returns 0, or the code in `reply`. */
+/* Refuse a new mirror on two nodes without a witness, and one that would share its Minor or Port
+ * with another on a node. `r` is null for a new mirror. Returns 0, or the code in `reply`. */
 [[nodiscard]] uint32_t mirror_settings_check(const struct cluster *c, const struct resource *r,
                                              const struct property_list *given,
                                              struct reply *reply);

@@ -22,6 +22,7 @@
 #include "groupmgr/state/access/access_list.h"
 #include "groupmgr/state/digest.h"
 #include "groupmgr/state/nodes/departed.h"
+#include "groupmgr/state/nodes/tiebreaker.h"
 #include "groupmgr/state/placement/decision.h"
 #include "groupmgr/state/placement/refused_nodes.h"
 #include "groupmgr/state/placement/tried_nodes.h"
@@ -31,6 +32,7 @@
 #include "groupmgr/state/resources/data_places.h"
 #include "groupmgr/state/resources/guest_store.h"
 #include "groupmgr/state/resources/members.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "groupmgr/state/settings/changed.h"
 #include "groupmgr/state/settings/property.h"
 #include "groupmgr/state/transition.h"
@@ -109,7 +111,14 @@ static uint32_t evict_check(const struct cluster *c, const struct command *cmd, 
         return refuse(reply, ERROR_HOST_NODE_NOT_AVAILABLE, "%s is the last node", n->node.name);
     if (node_is_being_fenced(n))
         return refuse(reply, ERROR_CANT_EVICT_ACTIVE_NODE, "%s is being fenced", n->node.name);
-    return groups_check(c, n, (cmd->evict.flags & NODE_EVICT_FORCE) != 0, reply);
+    bool force = (cmd->evict.flags & NODE_EVICT_FORCE) != 0;
+
+    if (!force && n->node.witness && cluster_tiebreaker(c) == nullptr && mirror_needs_witness(c, 1))
+        return refuse(reply, ERROR_INVALID_STATE,
+                      MIRROR_NEEDS_WITNESS
+                      ": add a node first. To change the witness, use "
+                      "`holdfast cluster witness --replace` for a disk, and --force for a node");
+    return groups_check(c, n, force, reply);
 }
 
 /* ---------------------------------------------------- leaving the cluster */

@@ -15,6 +15,7 @@
 
 #include "base/error.h"
 #include "consensus/third_vote.h"
+#include "groupmgr/state/resources/mirror.h"
 #include "node/calls/handlers.h"
 #include "node/calls/server/deferred.h"
 #include "node/calls/server/permissions.h"
@@ -145,13 +146,16 @@ static const char *refuse_cluster(const struct setup *s)
     return why;
 }
 
-/* Raft removes the third voter only with both nodes of the pair. */
 static const char *refuse_removal(const struct setup *s)
 {
+    const struct cluster *c = api_cluster(s->api);
     struct consensus_server server;
 
+    if (!s->replaces && mirror_needs_witness(c, 0))
+        return MIRROR_NEEDS_WITNESS ": set up another one with --replace, or add a node first";
+    /* Raft removes the third voter only with both nodes of the pair. */
     for (unsigned i = 0; consensus_server_at(s->api->consensus, i, &server); i++) {
-        const struct node *n = cluster_node(api_cluster(s->api), server.id);
+        const struct node *n = cluster_node(c, server.id);
 
         if (n != NULL && n->state == NODE_DOWN && server.role == CONSENSUS_VOTER &&
             consensus_has_third_vote(s->api->consensus))

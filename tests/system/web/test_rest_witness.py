@@ -21,6 +21,15 @@ def test_the_witness_is_tried_set_and_removed() -> None:
         wait_together(cluster)
         assert not api("PUT", "/cluster/witness", wanted).json["changed"]
 
+        cluster.cli("n1", "group", "create", "disks", "--copies", "all")
+        cluster.cli("n1", "resource", "create", "disks/disk", "--type", "mirror",
+                    "Disks=n1:/dev/none", "Disks=n2:/dev/none")
+        assert "need a witness for a mirror" in api("PUT", "/cluster/witness", {"kind": "none"},
+                                                    status=409).text
+        assert api("PUT", "/cluster/witness?dry_run=true",
+                   {"kind": "none", "replace": True}).json["changed"]
+        cluster.cli("n1", "group", "delete", "disks", "--with-resources", "--yes")
+
         with holdfast.Cluster(cluster.socket("n1")) as client:
             assert client.set_witness("none")["changed"]
             assert not client.set_witness("none")["changed"]
