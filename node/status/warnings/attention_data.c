@@ -7,20 +7,20 @@
 #include "node/checks/check_results.h"
 #include "node/status/warnings/attention_private.h"
 
-/* Return whether the data of `r` keeps its group from a node that could otherwise run it. Lost
- * data does not count: the group is offline then, and its warning names the data. */
-static bool data_keeps_group_on_owner(const struct cluster *c, const struct resource *r)
+/* Get a node that could run the group of `r`, but lacks its data; null: there is none. Lost data
+ * does not count: the group is offline then, and its warning names the data. */
+static const struct node *find_node_without_data(const struct cluster *c, const struct resource *r)
 {
     if (resource_record(r)->data == nullptr)
-        return false;
+        return nullptr;
     for (const struct node *n = nullptr; (n = cluster_next_node(c, n)) != nullptr;) {
         const struct data_pin pin = resource_data_missing_on(r, n);
 
         if (pin.resource != nullptr && !pin.is_lost && !n->witness &&
             group_is_allowed_on(r->group, n))
-            return true;
+            return n;
     }
-    return false;
+    return nullptr;
 }
 
 /* Get the topmost same-node provider of `g` that is on another node; null: there is none. */
@@ -38,7 +38,10 @@ static void add_data_of(const struct finder *f, struct attention_item *item,
                         const struct resource *r)
 {
     const struct node *owner = cluster_node(f->facts->cluster, r->group->owner);
+    const struct node *other = find_node_without_data(f->facts->cluster, r);
     const char *paths = nullptr;
+    const char *mirror =
+        arena_printf(f->a, "holdfast mirror create %s", shell_operand(r->group->name).text);
     const char *accept_all =
         arena_printf(f->a, "holdfast resource set %s", shell_operand(r->name).text);
 
@@ -54,15 +57,18 @@ static void add_data_of(const struct finder *f, struct attention_item *item,
         d->is_in_text = item->text == nullptr;
         paths = paths == nullptr ? d->path : arena_printf(f->a, "%s, %s", paths, d->path);
         accept_all = arena_printf(f->a, "%s %s", accept_all, d->setting_word);
+        mirror = arena_printf(f->a, "%s %s", mirror, shell_path(p->path).text);
     }
     if (item->text != nullptr)
         return;
     item->text = arena_printf(f->a, "group %s stays on %s, whose own disk has the data of %s: %s",
                               r->group->name, owner->name, r->name, paths);
-    item->advice = arena_printf(f->a,
-                                "put that data on the group's storage, mirror it with `holdfast "
-                                "mirror create`, or accept its loss with `%s`",
-                                accept_all);
+    item->advice = arena_printf(
+        f->a,
+        "put that data on the group's storage, mirror it on two blank disks "
+        "with `%s %s:/dev/DISK %s:/dev/DISK` (docs/how-to/mirror.md), or "
+        "accept its loss with `%s`",
+        mirror, shell_word(owner->name).text, shell_word(other->name).text, accept_all);
     const struct group *provider = find_departed_provider(r->group);
 
     if (provider != nullptr)
@@ -82,7 +88,7 @@ void attention_check_data(const struct finder *f)
         for (unsigned i = 0; i < g->resource_count; i++) {
             const struct resource *r = g->resources[i];
 
-            if (!data_keeps_group_on_owner(c, r))
+            if (find_node_without_data(c, r) == nullptr)
                 continue;
             if (count < ATTENTION_OWN_MAX)
                 item = attention_add_for_object(f, ATTENTION_DATA_STAYS_BEHIND, r->id, r->name);

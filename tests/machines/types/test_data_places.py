@@ -50,6 +50,7 @@ def test_a_service_waits_for_the_node_that_has_its_data() -> None:
         assert wait_for(lambda: ask(n3, n1), "n1 answers", PATIENCE_S) == ["42"]
         assert data_places(n3) == [("/var/lib/api", "n1")]
         assert "group api stays on n1" in status(n3)
+        assert "holdfast mirror create api /var/lib/api n1:/dev/DISK n2:/dev/DISK" in status(n3)
 
         n1.reboot()
         assert wait_for(lambda: ask(n3, n1), "n1 answers after its boot", PATIENCE_S) == ["42"]

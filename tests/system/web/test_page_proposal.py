@@ -115,3 +115,20 @@ def test_the_console_leads_from_a_running_unit_to_its_group(hosts: list[Host]) -
         wait_for(lambda: n2.succeeds(f"curl -fsS --noproxy '*' http://{NETWORK}.80:8081/order"),
                  "the added unit serves the group's data", 120)
         n1.holdfast("group", "delete", "shop", "--with-resources", "--yes")
+
+
+def test_the_console_offers_a_mirror_for_data_that_would_stay_behind(hosts: list[Host]) -> None:
+    n1 = hosts[0]
+    for host in hosts:
+        host.sh("mkdir -p /var/lib/notes")
+    n1.holdfast("group", "create", "notes")
+    n1.holdfast("resource", "create", "notes/writer", "--type", "process",
+                "CommandLine=while sleep 1; do date >>/var/lib/notes/dates; done")
+    n1.holdfast("group", "online", "notes", "--node", "n1", "--wait")
+    with web_of(n1, "full") as web, FormBrowser() as page:
+        page.open(web)
+        page.wait_text("holdfast mirror create notes /var/lib/notes n1:/dev/DISK n2:/dev/DISK",
+                       within="#care")
+        assert page.count("#care a[href='manual/how-to/mirror.html']") == 1
+        page.look_at("data-stays-behind")
+    n1.holdfast("group", "delete", "notes", "--with-resources", "--yes")

@@ -1,8 +1,10 @@
 /* What the status says about a mirror: its guard, the states of its copies, and a forced start. */
 #include <criterion/criterion.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "groupmgr/state/resources/data_places.h"
 #include "node/status/views/disk_verdict.h"
 #include "node/status/views/move_blockers.h"
 #include "node/status/views/view_role.h"
@@ -145,4 +147,19 @@ Test(attention_mirror, a_group_without_a_current_copy_names_the_consent)
                      "shop waits for the other copy of disk, since the one on b may lack writes. "
                      "If they are permanently lost, run `holdfast attribute set accept-loss-disk="
                      "yes --node b`");
+}
+
+Test(attention_mirror, data_that_stays_behind_has_the_command_that_mirrors_it)
+{
+    char *text = data_place_format(&(struct data_place){
+        .path = "/srv/my wiki", .mount_point = "/", .type = "ext4", .source = "/dev/sda1"});
+
+    care_group(&t, "wiki", nullptr, 0);
+    care_report(&t, "wiki", REPORT_DATA_PLACE, text);
+    free(text);
+    const char *key = arena_printf(&arena, "data-stays-behind:%" PRIu64, resource("wiki")->id);
+
+    cr_expect_not_null(
+        strstr(care_expect(&t, key, "group wiki stays on a")->advice,
+               "`holdfast mirror create wiki '/srv/my wiki' a:/dev/DISK b:/dev/DISK`"));
 }
