@@ -138,7 +138,7 @@ struct value mirror_find_existing(const struct mirror_request *q, const struct v
     return has_type(&table, "mirror") ? table : TREE_NIL;
 }
 
-/* An export omits a default. */
+/* Get a number of a Mirror's table, or its default, which an export omits. */
 static uint64_t get_number(const struct value *table, const char *property)
 {
     return type_get_dword(type_find("mirror"), table, property);
@@ -230,7 +230,8 @@ static struct value add_need(struct builder *b, struct value table, const char *
     return with(b->a, table, "needs", tree_text(term));
 }
 
-/* A resource that an earlier run has created keeps its other settings. Returns the name. */
+/* Add a resource to the storage, and return its name. If an earlier run has created the resource,
+ * it keeps its other settings. */
 static const char *add_storage(struct builder *b, const char *suffix, const char *provider,
                                const struct value *wanted)
 {
@@ -249,7 +250,7 @@ static const char *add_storage(struct builder *b, const char *suffix, const char
     return name;
 }
 
-/* Returns an array of the resources that a service needs. */
+/* Add the promotion and the mounts. Returns the names of those that a service must depend on. */
 static struct value add_mounts(struct builder *b, uint64_t minor)
 {
     const struct mirror_request *q = b->q;
@@ -280,7 +281,7 @@ static struct value add_mounts(struct builder *b, uint64_t minor)
     return mounts;
 }
 
-/* A directory that a resource mounts may be empty while the data is copied. */
+/* Refuse a directory that a resource mounts, because it may be empty while the data is copied. */
 static void check_other_mounts(struct builder *b)
 {
     for (uint32_t i = 0; i < b->all.len; i++) {
@@ -298,7 +299,8 @@ static void check_other_mounts(struct builder *b)
     }
 }
 
-/* With `keeps_offline`, a resource that the user has left out of a running group stays out. */
+/* Get the group's resources, with the storage unless `mounts` is null. With `keeps_offline`, a
+ * resource that the user has taken offline stays offline. */
 static struct value list_members(struct builder *b, const struct value *mounts, bool keeps_offline)
 {
     struct value members = TREE_MAP;
@@ -368,12 +370,8 @@ const char *mirror_make_definition(struct arena *a, const struct mirror_request 
                             q->name);
     if (mirror.type == VALUE_NIL && !q->binds && b.own.len > 0)
         return "its resources would go on writing to the old directories: leave --no-bind out";
-    if (mirror.type == VALUE_NIL) {
-        if (number_is_used(&b.all, "Port", get_number(&properties, "Port")) ||
-            number_is_used(&b.all, "Minor", get_number(&properties, "Minor")))
-            return "another mirror has that Port or Minor: leave both out, to get free ones";
+    if (mirror.type == VALUE_NIL)
         mirror = *tree_merge(a, TREE_OF(TREE_PAIR("type", tree_text("mirror"))), &properties);
-    }
     for (const struct mirror_disk *d = q->disks; d < q->disks + 2; d++)
         tree_append(a, &owners, tree_text(d->node));
     mirror = with(a, without(a, mirror, "state"), "possible", owners);

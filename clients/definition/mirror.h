@@ -14,7 +14,7 @@
 
 struct mirror_request {
     const char *group;
-    const char *name;            /* Of the set, and of its resource. */
+    const char *name;            /* The name of the set, and of the Mirror in it. */
     struct value directories;    /* A map from the names of the copies to the paths. */
     struct mirror_disk disks[2]; /* The caller may replace the paths by stable ones. */
     struct value settings;       /* A map of further properties of the Mirror. */
@@ -29,21 +29,22 @@ const char *mirror_parse_request(struct arena *a, const char *group, const char 
 /* Return whether `path` is in one of the request's directories. */
 bool mirror_request_covers(const struct mirror_request *q, const char *path);
 
-/* In the following, `cluster` is the export of the whole cluster. */
+/* The functions below take the export of the whole cluster as `cluster`. */
 
 /* Get the table of the Mirror that an earlier run has created; nil if there is none. */
 struct value mirror_find_existing(const struct mirror_request *q, const struct value *cluster);
-/* Get the properties of a new Mirror, with a Port and a Minor that no other has. */
+/* Get the properties of a new Mirror, with a Port and a Minor that no other mirror has. */
 struct value mirror_make_properties(struct arena *a, const struct mirror_request *q,
                                     const struct value *cluster);
 
 struct mirror_definition {
-    struct value stopped; /* The group as it is, but offline; nil if it does not exist. */
-    /* For a dry run: that, and the set. A running group would refuse the promotion. */
+    struct value stopped; /* The present group, but offline; nil if it does not exist. */
+    /* The stopped group and the mirror's set, for a dry run. The group lacks its new resources,
+     * because a running group would refuse the promotion. */
     struct value trial;
-    struct value online; /* The result. */
+    struct value online; /* The set, and the group with its new resources, both online. */
     bool adds_storage;   /* The group lacks one of the resources for the storage. */
-    bool changes_group;  /* It lacks that, or a dependency. It must then be stopped first. */
+    bool changes_group;  /* The group lacks a resource or a dependency, and so must stop. */
 };
 
 const char *mirror_make_definition(struct arena *a, const struct mirror_request *q,

@@ -312,7 +312,7 @@ struct command {
             bool force, gives_up; /* GUEST_CLAIM. */
             /* GUEST_CLAIM, from level 8 on: unless 0, only record this enum guest_files. */
             uint32_t files;
-            const char *storage; /* Likewise: unless NULL, only record this held_guest.storage. */
+            const char *storage; /* GUEST_CLAIM: unless NULL, only record held_guest.storage. */
         } guest;
         struct { /* TICK. */
             /* The stamp is from a real clock, so the time since the last command may be an outage

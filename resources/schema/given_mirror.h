@@ -1,4 +1,4 @@
-/* Parses the properties of a "Mirror", as far as that needs no machine. Pure. */
+/* Parses and checks the properties of a "Mirror", without looking at disks or files. Pure. */
 #ifndef HOLDFAST_RESOURCES_SCHEMA_GIVEN_MIRROR_H
 #define HOLDFAST_RESOURCES_SCHEMA_GIVEN_MIRROR_H
 
@@ -9,11 +9,12 @@
 /* `holdfast mirror create` mounts a group's mirror below this directory. */
 #define MIRROR_MOUNT_PARENT "/srv/holdfast"
 
-/* Prefixes of attributes: resources/types/mirror/cluster.h. */
+/* These prefixes begin the names of the attributes that resources/types/mirror/cluster.h lists. */
 #define RECORD_PREFIX "mirror-"
 #define DISCARD_PREFIX "discard-"
 
-/* These texts begin the findings of a rehearsed first start that `holdfast mirror create` reads. */
+/* The driver begins its findings with these texts when it rehearses a first start.
+ * `holdfast mirror create` tells the findings apart by them. */
 #define MIRROR_FOUND_DISK "the disk is "
 #define MIRROR_FOUND_FILES "there are files in "
 #define MIRROR_FOUND_WRITER "a process writes to the data: "
@@ -22,7 +23,7 @@ struct mirror_disk {
     const char *node, *path;
 };
 
-/* Parse an item of Disks, NODE:/PATH, into the arena. Both members are null if it is none. */
+/* Parse an item of Disks, NODE:/PATH, into the arena. Both members are null if it is invalid. */
 struct mirror_disk given_parse_mirror_disk(const char *text, struct arena *a);
 
 /* Validate an item of Disks, an item of Seed, and the properties together. Each returns an error,

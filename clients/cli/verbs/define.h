@@ -1,4 +1,4 @@
-/* What the commands that apply a definition have in common. */
+/* Connects the commands that plan or apply a definition to the cluster. */
 #ifndef HOLDFAST_CLIENTS_CLI_VERBS_DEFINE_H
 #define HOLDFAST_CLIENTS_CLI_VERBS_DEFINE_H
 

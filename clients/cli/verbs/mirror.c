@@ -6,7 +6,6 @@
  */
 #include "clients/definition/mirror.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
@@ -18,6 +17,7 @@
 #include "clients/cli/call/call.h"
 #include "clients/cli/call/confirm.h"
 #include "clients/cli/output/output.h"
+#include "clients/cli/routines/routine.h"
 #include "clients/cli/verbs/define.h"
 
 constexpr uint64_t PROGRESS_MS = 500;
@@ -25,21 +25,21 @@ constexpr int BAR_WIDTH = 25;
 
 /* The results of the checks on both nodes. */
 struct survey {
-    const char *disks[2]; /* The stable names. */
+    const char *disks[2]; /* The disks' paths that are the same after a boot. */
     bool has_files[2];
-    const char *obstacles, *warnings, *writer; /* Null: there is none. */
+    const char *obstacles, *warnings, *writer; /* Each is null if no node has found any. */
 };
 
 struct creation {
-    struct connection c; /* First, so that a callback of the remote finds the rest. */
+    struct connection c; /* This member is first, so that remote.data is the creation. */
     struct cli *cli;
     struct arena *a;
     struct mirror_request q;
-    struct value cluster;  /* The export. */
-    uint64_t export_index; /* Its log index, until the command has changed something; then 0. */
+    struct value cluster;  /* The exported definition of the whole cluster. */
+    uint64_t export_index; /* The export's log index; 0 once the cluster was changed. */
     struct mirror_definition definition;
     bool exists;     /* An earlier run has created the Mirror. */
-    bool group_runs; /* Some of the group may be running. */
+    bool group_runs; /* Resources of the group may be running. */
     bool has_files;  /* The seed's node had files at the first check. */
 
     typeof(((struct remote *)nullptr)->call) plain_call;
@@ -54,14 +54,7 @@ static int refuse(const struct creation *m, const char *cause)
     return CLI_FAILED;
 }
 
-static void say(const struct creation *m, const char *line)
-{
-    if (!cli_has(m->cli, OPTION_JSON))
-        fprintf(m->cli->io->out, "%s\n", sanitize_for_terminal(m->a, line, strlen(line)));
-    fflush(m->cli->io->out);
-}
-
-/* Get the index in `disks` of a node; -1 if it has none. */
+/* Get the index of the node's disk in the request; -1 if it has none. */
 static int find_side(const struct creation *m, const char *node)
 {
     return name_equal(node, m->q.disks[0].node) ? 0 : name_equal(node, m->q.disks[1].node) ? 1 : -1;
@@ -69,7 +62,7 @@ static int find_side(const struct creation *m, const char *node)
 
 /* -------------------------------------------------------------------- checks */
 
-/* The nodes get the cluster's spelling. */
+/* Check that both nodes can run groups, and spell their names as the cluster does. */
 static int check_nodes(struct creation *m)
 {
     const struct value *nodes;
@@ -116,7 +109,8 @@ static void read_finding(const struct creation *m, const struct value *finding, 
         s->writer = line;
 }
 
-/* The rehearsal has a name of its own, since the nodes skip that of a resource which runs. */
+/* Have both nodes rehearse the mirror's first start. The rehearsal gets a name of its own, because
+ * the nodes would skip it for a mirror that runs. */
 static int survey_nodes(struct creation *m, struct survey *ret)
 {
     struct value nodes = TREE_ARRAY;
@@ -195,15 +189,16 @@ static int find_data_node(struct creation *m, const char **ret)
                     m, arena_printf(
                            m->a,
                            "%s also has data in %s, which would keep the group on %s. Name that "
-                           "directory "
-                           "too, or accept its loss with `holdfast resource set %s MayDiffer+=%s`",
+                           "directory too, or accept its loss with "
+                           "`holdfast resource set %s MayDiffer+=%s`",
                            name, path, *ret, shell_operand(name).text, shell_path(path).text));
         }
     }
     return CLI_DONE;
 }
 
-/* The files decide only where neither the cluster nor the user knows the node. */
+/* Choose the node whose files are copied: the group's, or else the one of --node, or else the only
+ * one that has files. */
 static int choose_seed(struct creation *m, struct survey *s)
 {
     const char *named = m->cli->options[OPTION_NODE], *node;
@@ -239,7 +234,8 @@ static int choose_seed(struct creation *m, struct survey *s)
     return survey_nodes(m, s);
 }
 
-/* The disks of a mirror that exists are the business of its driver. */
+/* Check the disks and directories, and make the definition. The findings do not count for a mirror
+ * that exists, because its driver checks its disks. */
 static int check_storage(struct creation *m)
 {
     const struct value existing = mirror_find_existing(&m->q, &m->cluster);
@@ -352,15 +348,14 @@ static int delete_old_attributes(struct creation *m)
 
 /* ------------------------------------------------------------------ progress */
 
-static const char *format_progress(struct arena *a, const char *report, bool has_bar)
+static const char *format_progress(struct arena *a, const struct value *copy, bool has_bar)
 {
-    const char *progress = strstr(report, "progress=");
+    const struct value *report = value_get(copy, "replication");
+    int percent = (int)MIN(value_number(report, "progress"), 100);
 
-    if (strstr(report, "state=copying") == nullptr || progress == nullptr)
-        return strstr(report, "role=primary") != nullptr ? "starting the group"
-                                                         : "connecting the disks";
-    int percent = (int)MIN(strtoul(progress + strlen("progress="), nullptr, 10), 100);
-
+    if (!field_equals(report, "state", "copying"))
+        return field_equals(copy, "role", "promoted") ? "starting the group"
+                                                      : "preparing the disks";
     if (!has_bar)
         return arena_printf(a, "copying the data: %d %%", percent / 10 * 10);
     return arena_printf(a, "copying the data [%-*.*s] %d %%", BAR_WIDTH, percent * BAR_WIDTH / 100,
@@ -373,13 +368,13 @@ static void clear_progress(const struct creation *m)
         fputs("\r\033[K", m->cli->io->err);
 }
 
-/* The copy's warning says why it waits, as for a port that a firewall blocks. */
+/* Show the progress, and any new warning of the mirror, such as one about a blocked port. */
 static void show_progress(struct creation *m)
 {
     const struct cli_io *io = m->cli->io;
     const struct value *copy = cli_read_quietly(
         m->cli, "resource.get", arena_printf(m->a, "%s@%s", m->q.name, m->q.seed_node));
-    const char *line = format_progress(m->a, value_text(copy, "replication"), io->err_is_terminal);
+    const char *line = format_progress(m->a, copy, io->err_is_terminal);
     const char *warning = format_resource_notice(m->a, copy);
 
     clear_progress(m);
@@ -392,7 +387,7 @@ static void show_progress(struct creation *m)
     m->warned = warning;
 }
 
-/* A plan waits by polling, so its calls are the clock of the progress line. */
+/* Make a call of the plan, and first update the progress. The plan polls while it waits. */
 static bool call_with_progress(struct remote *r, struct remote_call *call, struct arena *a,
                                const struct value **ret)
 {
@@ -435,7 +430,7 @@ static int apply(struct creation *m, struct value definition, bool shows_progres
     return status;
 }
 
-/* A plan leaves a failed group as it is. */
+/* Start a group that has failed, because a plan would not. */
 static int start_if_failed(struct creation *m, const char *name)
 {
     const struct value *group = cli_read_quietly(m->cli, "group.get", name);
@@ -464,16 +459,15 @@ static int confirm(struct creation *m)
     const struct mirror_request *q = &m->q;
 
     for (uint32_t i = 0; i < q->directories.len; i++)
-        say(m,
-            arena_printf(m->a, "copy %s from %s", q->directories.pairs[i].value.str, q->seed_node));
+        progress_print(m->cli, "copy %s from %s", q->directories.pairs[i].value.str, q->seed_node);
     for (const struct mirror_disk *d = q->disks; d < q->disks + 2; d++)
-        say(m, arena_printf(m->a, "use the disk %s of %s", d->path, d->node));
+        progress_print(m->cli, "use the disk %s of %s", d->path, d->node);
     return cli_confirm(m->cli, m->definition.stopped.type == VALUE_NIL
                                    ? "Create the group with this mirror?"
                                    : "The group is offline while its data is copied. Go on?");
 }
 
-/* Confirm and do all that must precede the new definition. */
+/* Ask for confirmation, stop the group, and delete what an earlier mirror has left. */
 static int prepare(struct creation *m)
 {
     struct planned p;
@@ -485,7 +479,7 @@ static int prepare(struct creation *m)
             "The group may be offline: repeat the command, or go on without a mirror by "
             "`holdfast group online %s`",
             shell_operand(m->q.group).text);
-        say(m, "stopping the group");
+        progress_print(m->cli, "stopping the group");
         status = apply(m, m->definition.stopped, false, &p);
         if (status == CLI_DONE && m->definition.adds_storage)
             status = check_stopped_group(m);
@@ -531,7 +525,6 @@ int run_mirror_create(struct cli *cli)
         return status;
     if (cli_has(cli, OPTION_JSON))
         return print_definition(&m);
-    say(&m,
-        arena_printf(m.a, "group %s: Online, with its data on the mirror %s", m.q.group, m.q.name));
+    progress_print(cli, "group %s: Online, with its data on the mirror %s", m.q.group, m.q.name);
     return CLI_DONE;
 }

@@ -16,11 +16,11 @@
 #include "base/copy_report.h"
 #include "groupmgr/state/objects.h"
 
+/* The rules know these types, and the property Of, by their names. */
 #define PROMOTION_TYPE "Promotion"
 #define PROMOTION_OF "Of"
 #define POSTGRESQL_TYPE "PostgreSQL"
 #define MIRROR_TYPE "Mirror"
-/* Prefixes of node attributes; the name of the promotable resource follows. */
 
 /* ------------------------------------------------------------------- roles */
 

@@ -1,91 +1,24 @@
-"""`holdfast mirror create` up to the first start of the mirror, which needs a kernel with DRBD."""
-import contextlib
+"""`holdfast mirror create`, and plans with a mirror, without a kernel's DRBD."""
 import json
 import os
+import select
 import shlex
-import shutil
 import subprocess
 import tomllib
 
 import msgpack
 import pytest
-from harness import BIN, ROOMY_LEASE_MS, Cluster
+from harness import BIN
+from mirror_site import NEEDS_LOOP_DEVICES, loop_device, mirror_site
 
-pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not os.path.exists("/dev/loop-control"),
-                                reason="needs root and loop devices")
-
-# The real driver checks the disks and the data. The kernel's DRBD seems to be there unless the file
-# `lacks` exists, and each start fails.
-DRIVER = """#!/bin/sh
-PATH={top}/bin:$PATH
-[ "$1" = could-start ] || exec setpriv --euid 65534 {top}/mirror "$@"
-{top}/mirror "$@" |
-    if [ -e {top}/lacks ]; then cat; else grep -v '^obstacle=.* \\(DRBD\\|install\\)'; fi
-"""
-# The file `found` stands for what the node finds out about a service.
-MONITOR = """#!/bin/sh
-[ "$1" = discover ] || exec {top}/monitor "$@"
-cat >/dev/null; cat {top}/found
-"""
-
-
-@contextlib.contextmanager
-def loop_device(image, mebibytes):
-    image.touch()
-    os.truncate(image, mebibytes << 20)
-    device = subprocess.check_output(["losetup", "--find", "--show", image], text=True).strip()
-    try:
-        yield device
-    finally:
-        subprocess.run(["losetup", "--detach", device], check=True)
-
-
-class Site:
-    def __init__(self, cluster, top, disks):
-        self.cluster, self.top, self.disks = cluster, top, disks
-        self.data = top / "data"
-
-    def cli(self, *words, check=True):
-        return self.cluster.cli("n3", *map(str, words), check=check)
-
-    def create(self, group, *words, disks=None, check=False):
-        disks = disks or [f"n1:{self.disks[0]}", f"n2:{self.disks[1]}"]
-        return self.cli("mirror", "create", group, *words, *disks, check=check)
-
-    def refusal(self, group, *words, disks=None):
-        before = self.cli("export").stdout
-        done = self.create(group, *words, "--yes", disks=disks)
-        assert done.returncode != 0 and self.cli("export").stdout == before
-        return " ".join(done.stderr.split())
-
-    def add_service(self, group, node):
-        self.cli("group", "create", group, "--preferred", node)
-        for name in ("a", "b", "app"):
-            self.cli("resource", "create", f"{group}/{group}-{name}", "--type", "dummy")
-        self.cli("resource", "depend", f"{group}-app", "--on", f"[{group}-a] or [{group}-b]")
-        self.cli("group", "online", group, "--node", node, "--wait")
+pytestmark = NEEDS_LOOP_DEVICES
 
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
-    top = tmp_path_factory.mktemp("mirror")
-    for name in ("bin", "drivers", "data"):
-        (top / name).mkdir()
-    for program in ("holdfastd", "holdfast-monitor", "drivers/mirror"):
-        shutil.copy(BIN / program, top / os.path.basename(program).removeprefix("holdfast-"))
-    (top / "drivers/filesystem").symlink_to(BIN / "drivers/filesystem")
-    for name, script in (("drivers/mirror", DRIVER), ("holdfast-monitor", MONITOR)):
-        (top / name).write_text(script.format(top=top))
-        (top / name).chmod(0o755)
-    (top / "bin/modprobe").symlink_to("/bin/false")
-    (top / "data/orders").write_text("42\n")
-    with (pytest.MonkeyPatch.context() as patch, loop_device(top / "1", 32) as one,
-          loop_device(top / "2", 32) as two):
-        patch.setenv("HOLDFAST_DAEMON", str(top / "holdfastd"))
-        with Cluster(3, lease_ms=ROOMY_LEASE_MS) as cluster:
-            made = Site(cluster, top, [one, two])
-            made.add_service("shop", "n2")
-            yield made
+    with mirror_site(tmp_path_factory.mktemp("mirror")) as made:
+        made.add_service("shop", "n2")
+        yield made
 
 
 def test_a_dry_run_prints_the_definition(site):
@@ -189,3 +122,51 @@ def test_an_interrupted_command_is_repeated(site):
     assert "other disks or directories" in site.refusal("mail", site.top / "bin")
     assert "the resource mail-spool mounts" in site.refusal("shop", site.data)
     assert "Minor = 101" in site.create("shop", "--dry-run", check=True).stdout
+    assert "has Minor=100 on n1 already" in site.refusal("shop", site.top / "bin", "Minor=100")
+
+
+def test_a_plan_predicts_the_mirror_as_the_guard_of_its_own_device(site):
+    def guards(definition):
+        (site.top / "new.toml").write_text(definition)
+        plan = json.loads(site.cli("plan", site.top / "new.toml", "--json", check=False).stdout)
+        return {case["guard"] for disk in plan["disk_guards"] for case in disk["cases"]}
+
+    definition = site.create("new", "Minor=7", "Port=7", "--dry-run", check=True).stdout
+    assert guards(definition) == {"mirror"}
+    other = guards(definition.replace("/dev/drbd7", "/dev/drbd8"))
+    assert other and "mirror" not in other
+
+
+@pytest.mark.parametrize("has_terminal, lines", [
+    (True, ["\r\033[Kcopying the data [##########               ] 43 %\r",
+            "\r\033[Kcopying the data [######################## ] 99 %\r"]),
+    (False, ["\ncopying the data: 40 %\n", "\ncopying the data: 90 %\n"])])
+def test_the_copy_shows_its_progress(tmp_path, has_terminal, lines):
+    def read_until(text):
+        nonlocal shown
+        while text not in shown:
+            assert select.select([ours], [], [], 60)[0], shown
+            assert (more := os.read(ours, 4096)), shown
+            shown += more.decode()
+
+    shown = ""
+    ours, theirs = os.openpty() if has_terminal else os.pipe()
+    (tmp_path / "starts").touch()
+    (tmp_path / "copying").touch()
+    with mirror_site(tmp_path) as site, open(ours, "rb"), subprocess.Popen(
+            [BIN / "holdfast", "--socket", site.cluster.socket("n3"), "mirror", "create", "shop",
+             site.data, f"n1:{site.disks[0]}", f"n2:{site.disks[1]}", "--node", "n1", "--yes"],
+            env={**os.environ, "TERM": "xterm"}, stdout=theirs, stderr=theirs) as command:
+        try:
+            os.close(theirs)
+            read_until("preparing the disks")
+            for percent, line in zip((43, 99), lines, strict=True):
+                site.report("shop", "n1", f"role=primary state=copying progress={percent}")
+                read_until(line)
+            site.report("shop", "n1", "role=primary state=in-sync")
+            (tmp_path / "copying").unlink()
+            read_until(("\r\033[K" if has_terminal else "\n") + "group shop: Online")
+            assert command.wait(60) == 0
+        finally:
+            command.kill()
+    assert has_terminal or ("\r" not in shown and shown.count(lines[0][1:]) == 1)
