@@ -120,7 +120,7 @@ def test_the_file_system_grows_with_both_disks(scene):
 def test_a_service_is_suspended_while_the_quorum_is_lost(scene):
     lab, writer, primary, standby = scene
     lab.holdfast("resource set server LeaseLossAction=suspend")  # The lab mounts 9p.
-    find_server = "busybox pgrep -f '^python3.*numbers_server'"
+    find_server = "pgrep -f '^python3.*numbers_server'"
     server = primary.sh(find_server)
     lab.sh("kill -STOP $(cat w/data/pid)")
     standby.freeze()
@@ -157,7 +157,9 @@ def test_a_roll_reboots_both_nodes(scene):
 def test_a_new_node_takes_the_place_of_a_lost_one(scene):
     lab, writer, primary, lost = scene
     lost.kill()
-    lab.holdfast(f"node evict {lost.name}")
+    until(lambda: lab.try_holdfast(f"resource owners {MIRROR} remove {lost.name}").returncode == 0,
+          f"{lost.name} has no copy")
+    until(lambda: lab.try_holdfast(f"node evict {lost.name}").returncode == 0, "it is evicted")
     lab.members = {primary.name: primary.number, "n3": 3, "w": lab.members["w"]}
     new = PairNode(lab, 3)
     lab.nodes = [primary, new]
@@ -181,7 +183,7 @@ def test_the_data_is_taken_off_the_mirror(scene):
     service = lab.holdfast("export shop").partition("[group.shop.resource.shop-")[0]
     (lab.directory / "shop.toml").write_text(re.sub("needs = .*", 'needs = ""', service))
     lab.holdfast("apply shop.toml --delete --wait --yes")
-    lab.holdfast(f"group delete {MIRROR} --with-resources")
+    lab.holdfast(f"group delete {MIRROR} --with-resources --yes")
     lab.holdfast(f"group online shop --node {primary.name} --wait")
     writer.check(primary)
     for node in lab.nodes:
