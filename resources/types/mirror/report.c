@@ -63,7 +63,7 @@ static const char *explain_missing_connection(struct mirror *m)
         m->facts.view.mark == MARK_NONE
             ? ""
             : mirror_text(m,
-                          ". If that speaks of unrelated data, have this disk filled anew with %s",
+                          ". If that speaks of unrelated data, have this disk filled again with %s",
                           consent_command(m, DISCARD_PREFIX));
 
     if (value_text(m->own_copy, "address")[0] == '\0')
@@ -89,7 +89,7 @@ static const char *find_lasting_trouble(struct mirror *m)
     if (mirror_has_old_copy(f) && !v->peer_has_score)
         return mirror_text(m,
                            "%s may have old data, since the node or its disk was replaced. It is "
-                           "filled anew once %s has a current copy. If there is none, promote it "
+                           "filled again once %s has a current copy. If there is none, promote it "
                            "with %s",
                            m->disk_path, m->peer, consent_command(m, CONSENT_PREFIX));
     if (f->content == CONTENT_BLANK && v->has_record && !v->is_seeding && v->peer_is_blank)

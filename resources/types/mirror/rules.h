@@ -24,7 +24,7 @@
  *    and writes to a marked peer: DRBD calls that disk up to date both after a resync and if the
  *    resync was about to begin.
  * 6. DRBD cannot tell a disk from an image that was taken since its last resync. So a disk that the
- *    node did not use last, as after either was replaced, is filled anew. It is attached as it is
+ *    node did not use last, as after either was replaced, is filled again. It is attached as it is
  *    only for a forced promotion, or while the marks are void. Two such disks void them, since the
  *    cluster's state may then come from a backup.
  *
@@ -150,7 +150,7 @@ bool mirror_loss_consent_is_spent(const struct mirror_facts *f);
 /* Return whether this copy has every acknowledged write, and the cluster knows it. */
 bool mirror_is_current(const struct mirror_facts *f);
 bool mirror_has_old_copy(const struct mirror_facts *f);
-/* Return whether the disk has failed, or is of no use before the peer has filled it anew. */
+/* Return whether the disk has failed, or is of no use before the peer has filled it again. */
 bool mirror_disk_is_unusable(const struct mirror_facts *f);
 bool mirror_is_in_sync(const struct mirror_facts *f);
 bool mirror_deserves_score(const struct mirror_facts *f);

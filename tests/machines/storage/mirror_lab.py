@@ -63,13 +63,13 @@ def wait_until_in_sync(lab):
         lab.wait_until_together()
 
 
-def replace_node(lab, node, through):
-    """The machine joins in its own place, with an empty data directory."""
+def join(lab, node, through, options):
+    """Stops the machine's daemon, and lets it join the cluster with an empty data directory."""
     node.sh("kill $(cat /var/lib/holdfast/pid) || :")
     invitation = until(lambda: lab.try_holdfast(f"node invite {node.name}", through.name).stdout,
                        "the node is invited")
-    join = f"holdfast node join {re.search('hf1-[^ ]+', invitation)[0]} --replace --no-start"
-    until(lambda: node.try_sh(join).returncode == 0, f"{node.name} has joined")
+    command = f"holdfast node join {re.search('hf1-[^ ]+', invitation)[0]} --no-start {options}"
+    until(lambda: node.try_sh(command).returncode == 0, f"{node.name} has joined")
     node.start_holdfast()
 
 

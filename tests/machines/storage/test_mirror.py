@@ -7,8 +7,8 @@ import re
 import time
 
 import pytest
-from mirror_lab import (DIRECTORY, FAULTS, MIRROR, freeze_holdfast, kill_primary, kill_standby,
-                        mirror_lab, replace_node, survive, wait_for_state, wait_until_in_sync)
+from mirror_lab import (DIRECTORY, FAULTS, MIRROR, freeze_holdfast, join, kill_primary,
+                        kill_standby, mirror_lab, survive, wait_for_state, wait_until_in_sync)
 from pair_lab import SPARE, PairNode, Writer
 from rounds import count, in_lab, progress
 from safety import Violation
@@ -163,7 +163,11 @@ def test_a_new_node_takes_the_place_of_a_lost_one(scene):
     lab.members = {primary.name: primary.number, "n3": 3, "w": lab.members["w"]}
     new = PairNode(lab, 3)
     lab.nodes = [primary, new]
+    new.start_holdfast = lambda: None
     new.boot()
+    del new.start_holdfast
+    new.sh("rm -r /etc/holdfast/*")
+    join(lab, new, primary, "")
     lab.wait_until_up()
     lab.holdfast(f"resource set {MIRROR} Disks={primary.name}:{SPARE} Disks=n3:{SPARE}")
     lab.holdfast(f"resource owners {MIRROR} add n3")
@@ -204,7 +208,7 @@ def test_the_copies_meet_after_a_forced_recovery(scene):
     until(lambda: f"accept-loss-{MIRROR}" in lab.try_holdfast("why shop", standby.name).stdout,
           "the group waits")
     primary.boot()
-    replace_node(lab, primary, through=standby)
+    join(lab, primary, standby, "--replace")
     writer.check()
 
 

@@ -428,7 +428,7 @@ const struct event_type mirror_events[] = {
     {EVENT_FAULT, 2, "has its disk fail", fail_disk},
     {EVENT_FAULT, 2, "gets a blank disk", replace_disk},
     {EVENT_FAULT, 2, "is restored from an old image", restore_image},
-    {EVENT_FAULT, 1, "gets the consent to be filled anew", consent_to_refill},
+    {EVENT_FAULT, 1, "gets the consent to be filled again", consent_to_refill},
     {EVENT_FAULT, 2, "is told to demote", order_demotion},
     {EVENT_FAULT, 2, "stops gracefully", stop_gracefully},
     {EVENT_FAULT, 1, "saves the cluster's state", back_up_cluster},
