@@ -264,7 +264,8 @@ static struct step *add_storage_step(const struct writer *w, const char *text)
 }
 
 /* The copies get their final name at once, and only when all are whole. mv refuses to replace a
- * directory that has files, which may be newer. */
+ * directory that has files, which may be newer. Their parent is private, as that of the originals
+ * may have been; the service reaches them through mounts. */
 static struct step *copy_data(const struct writer *w)
 {
     const struct group_proposal *p = w->p;
@@ -281,7 +282,7 @@ static struct step *copy_data(const struct writer *w)
     COMMAND(w, step, "%s %s", p->shares_disk ? "mountpoint -q" : "mkdir -p", directory);
     if (p->mounts_storage)
         COMMAND(w, step, "mount %s %s", quoted(w, p->storage), directory);
-    COMMAND(w, step, "mkdir %s", quoted(w, partial));
+    COMMAND(w, step, "mkdir -m 700 %s", quoted(w, partial));
     for (unsigned i = 0; i < p->move_count; i++)
         copy_directory(w, step, &p->moves[i], partial);
     COMMAND(w, step, "sync -f %s", directory);

@@ -129,6 +129,7 @@ os.close(index)"""), "User=clerk\nStateDirectory=tally\nLogsDirectory=ledger\n"
     for name in "/dev/alias", "UUID=" + n2.sh(f"blkid --probe -s UUID -o value {disk.path}"):
         assert "belongs to the resource ledger-disk" in refusal(n1, f"annex --data {name}")
     assert n2.sh("cat '/opt/books/open ledger/book'") == "42"
+    assert not n2.succeeds("runuser -u nobody -- ls /srv/holdfast/ledger/data")
     n1.sh(f"{CURL} http://{ADDRESS}:8001/")
     assert "belongs to the resource ledger-app" in refusal(n2, f"ledger {NO_ANSWERS}")
 
