@@ -46,7 +46,7 @@ Test(help, an_option_is_explained_for_the_command_at_hand)
     static const struct {
         const char *noun, *verb, *has, *lacks;
     } cases[] = {
-        {"node", "evict", "Evict the node even if it owns groups.", "Terminate"},
+        {"node", "evict", "Evict the node even if it owns groups", "Terminate"},
         {"resource", "offline", "Terminate the resource", "Evict"},
         {"group", "move", "\n  --to NODE ", "GROUP"},
         {"resource", "move", "\n  --to GROUP ", "NODE"},
