@@ -435,7 +435,8 @@ def test_apply_runs_the_steps_of_its_node_until_one_fails(hosts: list[Host]) -> 
     n1.write("/root/ledger.toml", "# Edited.")
     assert "ledger.toml exists" in failure("--yes")
     n1.sh("systemctl is-active ledger; rm /root/ledger.toml; mkdir -p /shared/ledger/data.partial")
-    assert "step 3 exited with status 1" in failure("--yes")
+    refusal_of_copy = failure("--yes")
+    assert "File exists" in refusal_of_copy and "exited with status 1" in refusal_of_copy
 
     n1.sh("rmdir /shared/ledger/data.partial; rm /root/ledger.toml; systemctl start ledger")
     assert "holdfast group drill ledger" in n1.sh(f"{command} --yes")
