@@ -188,8 +188,11 @@ def test_the_data_is_taken_off_the_mirror(scene):
     (lab.directory / "shop.toml").write_text(re.sub("needs = .*", 'needs = ""', service))
     lab.holdfast("apply shop.toml --delete --wait --yes")
     lab.holdfast(f"group delete {MIRROR} --with-resources --yes")
+    lab.holdfast(f"resource set server MayDiffer+={DIRECTORY}")
     lab.holdfast(f"group online shop --node {primary.name} --wait")
+    lab.holdfast(f"resource set server MayDiffer-={DIRECTORY}")
     writer.check(primary)
+    until(lambda: "shop stays on" in lab.try_holdfast("cluster status").stdout, "it is pinned")
     for node in lab.nodes:
         until(lambda: "cs:" not in node.sh("cat /proc/drbd"), f"{node.name} has no device")
 
