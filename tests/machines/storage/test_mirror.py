@@ -203,7 +203,7 @@ def test_the_copies_meet_after_a_forced_recovery(scene):
     lab, writer, primary, standby = scene
     standby.kill()
     writer.check(primary)
-    lab.sh("kill -KILL $(cat w/data/pid)")
+    lab.sh("kill -STOP $(cat w/data/pid)")
     primary.kill()
     standby.boot()
     until(lambda: lab.try_holdfast("cluster recover --yes", standby.name).returncode == 0,
