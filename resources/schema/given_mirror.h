@@ -9,7 +9,7 @@
 /* `holdfast mirror create` mounts a group's mirror below this directory. */
 #define MIRROR_MOUNT_PARENT "/srv/holdfast"
 
-/* These prefixes begin the names of the attributes that resources/types/mirror/cluster.h lists. */
+/* Attribute names begin with these prefixes; resources/types/mirror/cluster.h lists them all. */
 #define RECORD_PREFIX "mirror-"
 #define DISCARD_PREFIX "discard-"
 

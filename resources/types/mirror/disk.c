@@ -110,8 +110,8 @@ static const uint8_t *read_ends(struct mirror *m, int fd)
 }
 
 /* DRBD's metadata is at the end of the disk. It cannot be seen if the disk has grown while it was
- * detached, and has no id after an interrupted initialization. The file system's UUID then tells.
- */
+ * detached, and has no id after an interrupted initialization. The disk is then recognized by the
+ * UUID of its file system. */
 static const char *classify_content(struct mirror *m, int fd, enum disk_content *ret)
 {
     struct signature s;

@@ -331,8 +331,8 @@ static enum mirror_step choose_step(struct mirror *m)
     return mirror_next_step(&m->facts, list_paused_steps());
 }
 
-/* drbdmeta finds the metadata of a disk that has grown by the size that was last noted. So a size
- * is noted only when the metadata has just moved to the disk's end. */
+/* After a disk has grown, drbdmeta uses the last noted size to find the metadata. So a size is
+ * noted only when the metadata has just moved to the disk's end. */
 static void note_changed_size(struct mirror *m)
 {
     static uint64_t noted_bytes;

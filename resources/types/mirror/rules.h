@@ -70,7 +70,7 @@ enum disk_content {
     CONTENT_UNKNOWN,
     CONTENT_UNUSABLE,
     CONTENT_BLANK,
-    CONTENT_OLD_COPY, /* It belongs to the mirror, but is not the one that this node used last. */
+    CONTENT_OLD_COPY, /* The disk has the mirror's id, but this node did not use it last. */
     CONTENT_MIRROR,
 };
 
